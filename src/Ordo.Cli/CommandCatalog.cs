@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Audit;
 using Ordo.Cli.Backups;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Certificates;
@@ -56,6 +57,7 @@ internal static class CommandCatalog
             new(Operations, "serve", ServeCommand.Create, local),
             new(Operations, "cluster", ClusterCommand.Create, client),
             new(Operations, "user", UserCommand.Create, client),
+            new(Operations, "audit", AuditCommand.Create, client),
             new(Operations, "certs", CertsCommand.Create, local),
             new(Operations, "backup", BackupCommand.Create, client),
             new(Operations, "restore", RestoreCommand.Create, local),

@@ -54,6 +54,8 @@ public sealed class FieldNameTests
         "OmittedSequence",
         "TopicStart",
         "UsedNumbers",
+        // A client reads the audit log as a topic.
+        "AuditRecord",
         // The client manages its session itself.
         "RequestItem",
         "ResponseItem",
@@ -87,6 +89,9 @@ public sealed class FieldNameTests
         "UserUpdate.token",
         // The client creates the parents with further requests.
         "NodeOptions.createParents",
+        // In .NET, a property named Exceptions would suggest a list of errors.
+        "ListEntriesRequest.exceptions",
+        "RegisterFilter.onlyExceptions",
         // The handle has the name.
         "PublishResponse.name",
     ];

@@ -44,8 +44,8 @@ async Task<object> RunAsync(string[] command)
         case ["range", var name, var count]:
             var range = await client.GetSequence(name).NextRangeAsync(int.Parse(count));
             return $"{range.First} {range.Last} {range.Step}";
-        case ["number", var name, var date]:
-            var issued = await client.GetSequence(name).NextNumberAsync(DateOnly.Parse(date));
+        case ["number", var name, var date, var reference]:
+            var issued = await client.GetSequence(name).NextNumberAsync(DateOnly.Parse(date), reference: reference);
             return $"{issued.Number} {issued.Id} {issued.Date:O}";
         case ["numbers", var name, var date, var count]:
             var numbers = await client.GetSequence(name).NextNumbersAsync(DateOnly.Parse(date), int.Parse(count));
@@ -57,9 +57,10 @@ async Task<object> RunAsync(string[] command)
         case ["void", var name, var number, var reason]:
             await client.GetSequence(name).VoidNumberAsync(number, reason);
             return "ok";
-        case ["register", var name]:
-            var entries = await client.GetSequence(name).ListEntriesAsync().ToListAsync();
-            return string.Join(' ', entries.Select(entry => entry.VoidReason ?? entry.Number));
+        case ["register", var name, .. var references]:
+            var filter = new RegisterFilter { Reference = references.FirstOrDefault() };
+            var entries = await client.GetSequence(name).ListEntriesAsync(filter).ToListAsync();
+            return string.Join(' ', entries.Select(FormatEntry));
         case ["publish", var topic, var data]:
             var headers = new Dictionary<string, string> { ["from"] = "Zoë" };
             return await client
@@ -135,3 +136,9 @@ static string Describe(Exception failure) =>
             $"rejected {JsonNamingPolicy.KebabCaseLower.ConvertName($"{rejection.ErrorCode}")}",
         _ => "invalid-argument",
     };
+
+static string FormatEntry(RegisterEntry entry)
+{
+    var detail = entry.VoidReason ?? entry.Reference ?? entry.LastId?.ToString() ?? entry.Number;
+    return $"{entry.Kind.ToString().ToLowerInvariant()}:{detail}";
+}

@@ -125,6 +125,34 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     }
 
     [Fact]
+    public async Task Advance_needs_confirmation_and_remains_visible_after_a_trim_and_a_purge()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await RunAsync($"seq create {sequence} --format N-{{id}}");
+
+        var unconfirmed = await cluster.RunOrdoWithInputAsync("y", "seq", "advance", sequence, "--after", "N-9");
+        Assert.Matches("will skip 9 numbers.*add --yes", string.Concat(unconfirmed.ErrorLines));
+        Assert.Equal("N-1", await RunAsync($"next {sequence} --date 2026-12-31"));
+
+        await RunAsync($"seq advance {sequence} --after N-4 --reason import --yes");
+        Assert.Matches(
+            @"(?s)\(open\).*N-1 +N-4 +1 +0 +3 +0\n.*\nN-2 +- +skipped [^\n]* through=N-4 reason=import\n",
+            await RunAsync($"seq report {sequence}")
+        );
+
+        await RunAsync($"seq close {sequence} all");
+        await RunAsync($"seq trim {sequence} --through all --yes");
+        Assert.Matches(@"(?s)\(trimmed\).*N-1 +N-4 .*reason=import", await RunAsync($"seq report {sequence}"));
+
+        await RunAsync($"seq delete {sequence} --purge --yes");
+        Assert.Matches(@"(?s)reason=import.*sequence\.purge", await RunAsync($"audit --name {sequence} --since 1d"));
+
+        async Task<string> RunAsync(string command) =>
+            string.Join('\n', await cluster.RunOrdoAndGetOutputAsync(command.Split(' ')));
+    }
+
+    [Fact]
     public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
@@ -154,7 +182,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-12-31")
         );
         var lost = (await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices"))
-            .Where(line => line.Contains("unknown", StringComparison.Ordinal))
+            .Where(line => line.Contains("  restored  ", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[0]);
         Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], lost);
     }

@@ -19,7 +19,8 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
     {
         await RunAsync("next plain");
         await RunAsync("seq create a --format {yyyy}-{id} --period year");
-        await RunAsync("next a --date 2026-12-31 --count 2 --key order");
+        await RunAsync("next a --date 2026-12-31 --count 2 --key order --reference cart");
+        await RunAsync("seq advance a --after 2026-9 --reason import --yes");
         await RunAsync("seq void a --id 1 --reason \"Zürich\"");
         await RunAsync("seq close a 2026");
 
@@ -74,6 +75,9 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
         await AssertSameAsync("users", "user list");
         await AssertSameAsync("users/shop", "user get shop");
         await AssertSameAsync("current-user", "user whoami");
+        await Eventually.TrueAsync("the member has measured its disk", async () =>
+            (await GetAsync("cluster")).Body.Contains("freeDiskBytes", StringComparison.Ordinal)
+        );
         await AssertSameAsync("cluster", "cluster status");
         await AssertSameAsync("cluster/settings", "cluster settings");
         await AssertSameAsync("cluster/quotas", "cluster quotas");
@@ -92,7 +96,7 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
 
     /// <summary>Matches the values that can change between two requests even if no client writes anything.</summary>
     [GeneratedRegex(
-        """(?<="(remainingTtl|flushTime|appliedIndex|position)":"?)[0-9.]+""",
+        """(?<="(remainingTtl|flushTime|freeDiskBytes|appliedIndex|position)":"?)[0-9.]+""",
         RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

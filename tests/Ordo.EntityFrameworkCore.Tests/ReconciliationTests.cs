@@ -73,6 +73,23 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
     }
 
     [Fact]
+    public async Task Skipped_number_may_have_a_document_but_needs_none()
+    {
+        await App.SaveAsync(new Invoice());
+        await App.SaveAsync(new Invoice());
+        await App.SaveAsync(new Invoice());
+        await using var other = await OrdoTestMember.StartAsync();
+        var application = CreateApplication(client: other.Client);
+        var sequence = other.Client.GetSequence("invoices");
+        await sequence.CreateAsync(Yearly);
+        await sequence.AdvanceAsync("2026-5000000000");
+        Assert.Empty(await ReconcileAsync(application));
+
+        await sequence.VoidNumberAsync("2026-3", "A mistake.");
+        Assert.Equal([("2026-3", DiscrepancyKind.SavedButVoid)], await ReconcileAsync(application));
+    }
+
+    [Fact]
     public async Task Export_has_every_number_and_needs_no_cluster()
     {
         await Member.Client.GetSequence("odd").CreateAsync(new SequenceOptions { Format = "A,\"{id}" });

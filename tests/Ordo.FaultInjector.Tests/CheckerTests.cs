@@ -5,6 +5,8 @@ namespace Ordo.FaultInjector.Tests;
 /// <summary>Each case is a wrong history, and a correct history that differs from it in one observation.</summary>
 public sealed class CheckerTests
 {
+    private const string Change = "sequence.advance reason-1";
+
     private static readonly Attempt First = Wrote("a", 1, start: 1, end: 2);
     private static readonly Attempt Second = Wrote("b", 2, start: 3, end: 4);
     private static readonly ClusterIdReport Created = new(1, "host1", ClusterNumber: 1, Guid.NewGuid());
@@ -153,6 +155,17 @@ public sealed class CheckerTests
             new ClusterIdReport(2, "host1", 2, Created.ClusterId),
             new ClusterIdReport(2, "host1", 2, Guid.NewGuid())
         ),
+        ["acknowledged change is lost"] = new("audit", [Advance(Outcome.Ok)], Audit(0, 0), Audit(1, 1)),
+        ["change is recorded twice"] = new("audit", [Advance(Outcome.Ok)], Audit(2, 1), Audit(1, 1)),
+        ["rejected change is recorded"] = new("audit", [Advance(Outcome.Failed)], Audit(1, 1), Audit(0, 0)),
+        ["record lacks its effect"] = new("audit", [Advance(Outcome.Unknown)], Audit(1, 0), Audit(0, 0)),
+        ["effect lacks its record"] = new("audit", [Advance(Outcome.Unknown)], Audit(0, 1), Audit(1, 1)),
+        ["restore loses a change from before its backup"] = new(
+            "audit",
+            [Advance(Outcome.Ok), Audit(0, 0)],
+            new RestoredBackup(BackupStart: 3, Time: 4),
+            new RestoredBackup(BackupStart: 1, Time: 4)
+        ),
         ["valid token is rejected"] = new(
             "error-codes",
             [],
@@ -184,6 +197,11 @@ public sealed class CheckerTests
     [Fact]
     public void Every_checker_has_a_case() =>
         Assert.Empty(Checker.All.Select(checker => checker.Name).Except(Cases.Values.Select(entry => entry.Checker)));
+
+    private static AdminAttempt Advance(Outcome outcome) => new(Change, outcome, End: 2);
+
+    private static AuditListing Audit(int records, int effects) =>
+        new(Start: 5, [.. Enumerable.Repeat(Change, records)], [.. Enumerable.Repeat(Change, effects)]);
 
     private static ConsumerLog Log(params string[] ids) =>
         new("consumer", CounterName, [.. ids.Select((id, index) => new Delivery(index + 1, id))], CompleteAsOf: 100);

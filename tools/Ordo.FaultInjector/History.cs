@@ -15,6 +15,10 @@ internal sealed class History
 
     public void Add(Observation observation) => _observations.Enqueue(observation);
 
+    /// <summary>Records that an administrative change has just been acknowledged.</summary>
+    public void AddChange(string action, string name, int clusterNumber) =>
+        Add(new AdminAttempt(AdminAttempt.NameChange(action, name, clusterNumber), Outcome.Ok, Now));
+
     public IEnumerable<T> All<T>()
         where T : Observation => _observations.OfType<T>();
 }
@@ -104,6 +108,22 @@ internal sealed record Revocation(string User, double Time) : Observation;
 
 /// <summary>A request with the credentials of a user who is revoked at some time during the run.</summary>
 internal sealed record AccessAttempt(string User, string Request, double Start, bool Accepted) : Observation;
+
+/// <summary>One attempt to make an administrative change.</summary>
+/// <param name="Change">The action of its audit record, followed by a text that no other change has.</param>
+internal sealed record AdminAttempt(string Change, Outcome Outcome, double End) : Observation
+{
+    /// <summary>Includes the <see cref="Cluster.Number"/>, because a restored cluster reuses member IDs.</summary>
+    public static string NameChange(string action, string name, int clusterNumber) =>
+        $"{action} {name} in cluster {clusterNumber}";
+}
+
+/// <summary>The changes in the audit log, and the advances that the register shows.</summary>
+internal sealed record AuditListing(double Start, IReadOnlyList<string> Records, IReadOnlyList<string> Advances)
+    : Observation;
+
+/// <summary>A restore, which may lose the changes that were acknowledged after its backup began.</summary>
+internal sealed record RestoredBackup(double BackupStart, double Time) : Observation;
 
 /// <summary>A member named its cluster, in its status or in its reply to an initialization.</summary>
 /// <param name="ClusterNumber">The <see cref="Cluster.Number"/> at that time.</param>

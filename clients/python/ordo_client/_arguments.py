@@ -45,6 +45,7 @@ series = TextCheck(r"[A-Za-z0-9._-]{1,40}", "1 to 40 letters, digits, '.', '_' o
 period = TextCheck(r"[A-Za-z0-9-]{1,20}", "the name of a period, such as '2026' or '2026-12'")
 number = TextCheck(r"[^\x00-\x1f\ud800-\udfff]{1,200}", "1 to 200 characters in one line")
 reason = TextCheck(r"(?=.*\S)[^\x00-\x1f\ud800-\udfff]{1,500}", "1 to 500 characters in one line")
+reference = TextCheck(r"(?=.*\S)[^\x00-\x1f\ud800-\udfff]{1,100}", "1 to 100 characters in one line")
 content_type = TextCheck(r"[ -~]{0,200}", "at most 200 printable ASCII characters")
 uuid = TextCheck(r"(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "a UUID with hyphens")
 text = TextCheck(r"[^\ud800-\udfff]*", "valid Unicode")

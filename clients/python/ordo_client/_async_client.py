@@ -70,6 +70,7 @@ class AsyncOrdoClient(BaseClient):
         date: datetime.date,
         *,
         series: str | None = None,
+        reference: str | None = None,
         idempotency_key: str | None = None,
         fence: LockFence | None = None,
     ) -> DocumentNumber:
@@ -78,12 +79,13 @@ class AsyncOrdoClient(BaseClient):
         Args:
             date: The date of the document in the time zone of the business, from 2001 to 2099. It selects the period.
             series: Selects the counter if the format contains {series}.
+            reference: Names the document in the register, such as the ID of an order. It has up to 100 characters.
 
         Raises:
             OrdoRejectedError: For example with "sequence-not-found", "period-closed" or "number-voided".
         """
         numbers = await AsyncOrdoClient.next_numbers(
-            self, sequence, date, 1, series=series, idempotency_key=idempotency_key, fence=fence
+            self, sequence, date, 1, series=series, reference=reference, idempotency_key=idempotency_key, fence=fence
         )
         return numbers[0]
 
@@ -94,6 +96,7 @@ class AsyncOrdoClient(BaseClient):
         count: int,
         *,
         series: str | None = None,
+        reference: str | None = None,
         idempotency_key: str | None = None,
         fence: LockFence | None = None,
     ) -> list[DocumentNumber]:
@@ -102,6 +105,7 @@ class AsyncOrdoClient(BaseClient):
             "date": check.date("date", date).isoformat(),
             "count": check.integer("count", count, 1, 1000),
             "series": check.series.optional("series", series),
+            "reference": check.reference.optional("reference", reference),
         }
         return to_document_numbers(await _request_next(self._current.invoker, sequence, body, idempotency_key, fence))
 
@@ -124,6 +128,7 @@ class AsyncOrdoClient(BaseClient):
         *,
         period: str | None = None,
         series: str | None = None,
+        reference: str | None = None,
         idempotency_key: str | None = None,
     ) -> AsyncGenerator[RegisterEntry, None]:
         """Yields the entries of a register that match all given filters. A period has a name such as "2026".
@@ -133,6 +138,7 @@ class AsyncOrdoClient(BaseClient):
         filters = {
             "period": check.period.optional("period", period),
             "series": check.series.optional("series", series),
+            "reference": check.reference.optional("reference", reference),
             "idempotencyKey": check.key.optional("idempotency_key", idempotency_key),
         }
         return _readers.list_entries(self._current.invoker, check.name("sequence", sequence), filters)

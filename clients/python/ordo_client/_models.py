@@ -26,15 +26,28 @@ class DocumentNumber:
 
 @dataclass(frozen=True)
 class RegisterEntry:
-    """An issued document number. Its `date` and `issued_at` are None if they were lost in a restore."""
+    """One document number, or a range of skipped numbers."""
 
     number: str
     id: int
     period: str | None
     series: str | None
     date: datetime.date | None
-    issued_at: datetime.datetime | None
+    """It is None if the number was skipped or restored."""
+    kind: str
+    """One of "issued", "void", "skipped" and "restored"."""
+    last_number: str | None
+    """The end of a range. It is None if the entry has only one number."""
+    last_id: int | None
+    created_at: datetime.datetime
+    """When the number was issued, skipped or accounted for after a restore."""
+    created_by: str | None
+    reason: str | None
+    """Why the number was skipped or accounted for."""
+    reference: str | None
     idempotency_key: str | None
+    voided_at: datetime.datetime | None
+    voided_by: str | None
     void_reason: str | None
     """It is None unless the number is void."""
 
@@ -86,8 +99,16 @@ def to_register_entry(entry: Json) -> RegisterEntry:
         period=entry.get("period"),
         series=entry.get("series"),
         date=datetime.date.fromisoformat(entry["date"]) if "date" in entry else None,
-        issued_at=datetime.datetime.fromisoformat(entry["issuedAt"]) if "issuedAt" in entry else None,
+        kind=entry["kind"],
+        last_number=entry.get("lastNumber"),
+        last_id=entry.get("lastId"),
+        created_at=datetime.datetime.fromisoformat(entry["createdAt"]),
+        created_by=entry.get("createdBy"),
+        reason=entry.get("reason"),
+        reference=entry.get("reference"),
         idempotency_key=entry.get("idempotencyKey"),
+        voided_at=datetime.datetime.fromisoformat(entry["voidedAt"]) if "voidedAt" in entry else None,
+        voided_by=entry.get("voidedBy"),
         void_reason=entry.get("voidReason"),
     )
 

@@ -47,8 +47,8 @@ class Driver:
             case ["range", name, count]:
                 id_range = await resolve(client.next_range(name, int(count)))
                 return f"{id_range[0]} {id_range[-1]} {id_range.step}"
-            case ["number", name, date]:
-                issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date)))
+            case ["number", name, date, reference]:
+                issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date), reference=reference))
                 return f"{issued.number} {issued.id} {issued.date}"
             case ["numbers", name, date, count]:
                 batch = await resolve(client.next_numbers(name, datetime.date.fromisoformat(date), int(count)))
@@ -59,10 +59,13 @@ class Driver:
                 return await resolve(client.publish(topic, b"a", must_exist=True))
             case ["void", name, number, reason]:
                 await resolve(client.void_number(name, number, reason))
-            case ["register", name]:
-                listing = client.list_entries(name)
+            case ["register", name, *references]:
+                listing = client.list_entries(name, reference=next(iter(references), None))
                 entries = [entry async for entry in listing] if self.is_async else listing
-                return " ".join(entry.void_reason or entry.number for entry in entries)
+                return " ".join(
+                    f"{entry.kind}:{entry.void_reason or entry.reference or entry.last_id or entry.number}"
+                    for entry in entries
+                )
             case ["publish", topic, data]:
                 return await resolve(client.publish(topic, bytes.fromhex(data), headers={"from": "Zoë"}))
             case ["watch" | "consume" as verb, topic, count]:

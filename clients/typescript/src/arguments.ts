@@ -68,6 +68,7 @@ export const series = matching(/^[\w.-]{1,40}$/, "1 to 40 letters, digits, '.', 
 export const period = matching(/^[A-Za-z0-9-]{1,20}$/, "the name of a period, such as '2026' or '2026-12'");
 export const number = matching(/^[^\p{Cc}\p{Cs}]{1,200}$/u, '1 to 200 characters in one line');
 export const reason = matching(/^(?=.*\S)[^\p{Cc}\p{Cs}]{1,500}$/u, '1 to 500 characters in one line');
+export const reference = matching(/^(?=.*\S)[^\p{Cc}\p{Cs}]{1,100}$/u, '1 to 100 characters in one line');
 export const contentType = matching(/^[ -~]{0,200}$/, 'at most 200 printable ASCII characters');
 export const uuid = matching(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i, 'a UUID with hyphens');
 const text = matching(/^(?!.*\p{Cs})/su, 'valid Unicode');

@@ -89,8 +89,8 @@ export class OrdoClient implements AsyncDisposable {
     check.name('sequence', sequence);
     check.date('date', date);
     check.numberCount('count', count);
-    check.options(options, { ...idempotentWriteChecks, series: check.series });
-    const fields = { date, count, series: options.series };
+    check.options(options, { ...idempotentWriteChecks, series: check.series, reference: check.reference });
+    const fields = { date, count, series: options.series, reference: options.reference };
     const response = await this.#write<NumberResponse>(`sequences/${sequence}/next`, options, fields);
     const first = BigInt(response.first);
     return response.numbers.map((number, index) => ({ number, id: first + BigInt(index), date: response.date }));
@@ -112,7 +112,13 @@ export class OrdoClient implements AsyncDisposable {
   /** Yields the entries of a register. It reads 1,000 at a time, so a later entry can reflect a later state. */
   listEntries(sequence: string, options: ListEntriesOptions = {}): AsyncGenerator<RegisterEntry, void> {
     check.name('sequence', sequence);
-    check.options(options, { ...callChecks, period: check.period, series: check.series, idempotencyKey: check.key });
+    check.options(options, {
+      ...callChecks,
+      period: check.period,
+      series: check.series,
+      reference: check.reference,
+      idempotencyKey: check.key,
+    });
     return readers.listEntries(this.#invoker, sequence, options);
   }
 

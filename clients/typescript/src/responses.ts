@@ -34,9 +34,11 @@ export interface ConsumerPage {
   ackId?: string;
 }
 
-interface EntryJson extends Omit<RegisterEntry, 'id' | 'issuedAt'> {
+interface EntryJson extends Omit<RegisterEntry, 'id' | 'lastId' | 'createdAt' | 'voidedAt'> {
   id: string;
-  issuedAt?: string;
+  lastId?: string;
+  createdAt: string;
+  voidedAt?: string;
 }
 
 interface MessageJson {
@@ -50,9 +52,13 @@ interface MessageJson {
 }
 
 export function toRegisterEntry(entry: EntryJson): RegisterEntry {
-  const { number, period, series, date, idempotencyKey, voidReason } = entry;
-  const issuedAt = entry.issuedAt === undefined ? undefined : new Date(entry.issuedAt);
-  return { number, id: BigInt(entry.id), period, series, date, issuedAt, idempotencyKey, voidReason };
+  return {
+    ...entry,
+    id: BigInt(entry.id),
+    lastId: entry.lastId === undefined ? undefined : BigInt(entry.lastId),
+    createdAt: new Date(entry.createdAt),
+    voidedAt: entry.voidedAt === undefined ? undefined : new Date(entry.voidedAt),
+  };
 }
 
 export function toMessage(message: MessageJson): TopicMessage {

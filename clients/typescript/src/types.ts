@@ -47,6 +47,8 @@ export interface IdempotentWriteOptions extends WriteOptions {
 export interface NumberOptions extends IdempotentWriteOptions {
   /** Selects the counter if the format contains `{series}`. */
   series?: string;
+  /** Names the document in the register, such as the ID of an order. It has up to 100 characters. */
+  reference?: string;
 }
 
 /** Selects the entries of a register that match all given filters. */
@@ -54,6 +56,8 @@ export interface ListEntriesOptions extends CallOptions {
   /** Such as `2026` or `2026-12`. */
   period?: string;
   series?: string;
+  /** Finding a reference takes a scan, so select a period too. */
+  reference?: string;
   idempotencyKey?: string;
 }
 
@@ -106,15 +110,27 @@ export interface DocumentNumber {
   readonly date: string;
 }
 
-/** An issued document number. Its `date` and `issuedAt` are undefined if they were lost in a restore. */
+/** One document number, or a range of skipped numbers. */
 export interface RegisterEntry {
   readonly number: string;
   readonly id: bigint;
   readonly period?: string;
   readonly series?: string;
+  /** It is undefined if the number was skipped or restored. */
   readonly date?: string;
-  readonly issuedAt?: Date;
+  readonly kind: 'issued' | 'void' | 'skipped' | 'restored';
+  /** The end of a range. It is undefined if the entry has only one number. */
+  readonly lastNumber?: string;
+  readonly lastId?: bigint;
+  /** When the number was issued, skipped or accounted for after a restore. */
+  readonly createdAt: Date;
+  readonly createdBy?: string;
+  /** Why the number was skipped or accounted for. */
+  readonly reason?: string;
+  readonly reference?: string;
   readonly idempotencyKey?: string;
+  readonly voidedAt?: Date;
+  readonly voidedBy?: string;
   /** It is undefined unless the number is void. */
   readonly voidReason?: string;
 }

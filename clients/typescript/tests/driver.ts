@@ -33,8 +33,8 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     const { first, last, step } = await client.nextRange(name, Number(count));
     return `${first} ${last} ${step}`;
   },
-  async number(name, date) {
-    const issued = await client.nextNumber(name, date);
+  async number(name, date, reference) {
+    const issued = await client.nextNumber(name, date, { reference });
     return `${issued.number} ${issued.id} ${issued.date}`;
   },
   async numbers(name, date, count) {
@@ -42,9 +42,11 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     return issued.map(({ number, id }) => `${number}:${id}`).join(' ');
   },
   void: (name, number, reason) => client.voidNumber(name, number, reason),
-  async register(name) {
+  async register(name, reference) {
     const texts = [];
-    for await (const entry of client.listEntries(name)) texts.push(entry.voidReason ?? entry.number);
+    for await (const entry of client.listEntries(name, { reference })) {
+      texts.push(`${entry.kind}:${entry.voidReason ?? entry.reference ?? entry.lastId ?? entry.number}`);
+    }
     return texts.join(' ');
   },
   publish: (topic, data) => client.publish(topic, Buffer.from(data, 'hex'), { headers: { from: 'Zoë' } }),

@@ -61,7 +61,7 @@ internal static class NumberRequest
         try
         {
             var number = await sequence
-                .NextNumberAsync(record.Date.GetValueOrDefault(), key, cancellationToken)
+                .NextNumberAsync(record.Date.GetValueOrDefault(), key, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
             return new RequestOutcome.Issued(number);
         }

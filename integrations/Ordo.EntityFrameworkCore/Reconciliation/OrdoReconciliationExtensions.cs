@@ -8,7 +8,7 @@ public static class OrdoReconciliationExtensions
     /// <summary>Compares the context's documents with Ordo's registers, in both directions.</summary>
     /// <remarks>
     /// The call changes nothing, and can run while documents are saved. It ignores query filters, and reads both
-    /// sides in batches. Trimmed numbers are not compared.
+    /// sides in batches. Trimmed numbers are not compared. A skipped number may have a document, but needs none.
     /// </remarks>
     /// <param name="context">A context outside a transaction.</param>
     /// <param name="sequences">

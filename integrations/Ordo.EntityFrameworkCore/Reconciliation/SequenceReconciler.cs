@@ -57,7 +57,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
 
     private static DiscrepancyKind? Compare(NumberingRecord row, RegisterEntry entry)
     {
-        // An imported row has no key, and neither has an entry that a resume has passed.
+        // An imported row has no key, and neither has an entry that was skipped or restored.
         if (row.Key is not null && entry.IdempotencyKey is not null && entry.IdempotencyKey != $"{row.Key}")
         {
             return DiscrepancyKind.KeyMismatch;
@@ -92,8 +92,9 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
                 }
             }
 
+            var needsDocument = entry.Kind is not (NumberKind.Void or NumberKind.Skipped);
             var isWaiting = entry.IdempotencyKey is { } key && waitingKeys.Contains(key);
-            if (entry.VoidReason is null && !isWaiting && !numbered.Contains(entry.Number))
+            if (needsDocument && !isWaiting && !numbered.Contains(entry.Number))
             {
                 _numbersWithoutRow.Add(entry.Number);
             }
@@ -115,7 +116,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
             .ToHashSetAsync(StringComparer.Ordinal, cancellationToken);
     }
 
-    /// <summary>Looks up the rows whose numbers the register does not list.</summary>
+    /// <summary>Looks up the rows whose numbers the register does not list, such as those in a range.</summary>
     private async Task CheckRowsAsync(NumberingRecord[] rows)
     {
         var unlisted = rows.Select(row => row.Number!).ToHashSet(StringComparer.Ordinal);

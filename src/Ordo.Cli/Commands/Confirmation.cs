@@ -2,7 +2,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>Asks the user to confirm what cannot be undone, by typing the name of its target.</summary>
+/// <summary>Asks the user to confirm what cannot be undone.</summary>
 internal static class Confirmation
 {
     /// <param name="description">What is deleted, such as "the topic 'events' and its messages".</param>
@@ -15,6 +15,21 @@ internal static class Confirmation
         }
 
         Confirm($"This permanently deletes {description}.", label, expected);
+    }
+
+    /// <exception cref="CommandException">There is no terminal, or the user did not confirm.</exception>
+    public static void ConfirmPlan()
+    {
+        if (Console.IsInputRedirected)
+        {
+            throw CommandException.Usage("Nothing was changed. To confirm the plan without a terminal, add --yes.");
+        }
+
+        Console.Error.Write("Apply this plan? It cannot be undone. [y/N] ");
+        if (StandardInput.Reader.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new CommandException("The plan was not confirmed, so nothing was changed.");
+        }
     }
 
     /// <param name="label">What the user must type, such as "name".</param>

@@ -168,7 +168,7 @@ internal static class UpCommand
         );
         var options = folder.LoadMemberOptions(folder.ClusterFile.Members[0]);
         var commandLine = new MemberCommandLine(folder.ConfigPath, options.DiskBytes, folder.NeedsInitialization);
-        using var loggers = ServerLogging.CreateLoggerFactory(options.LogLevel, TimeProvider.System);
+        using var loggers = ServerLogging.CreateLoggerFactory(options.LogLevel, options.LogFormat, TimeProvider.System);
         await using var traces = processes ? null : TraceExporter.Start(options);
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
             ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))

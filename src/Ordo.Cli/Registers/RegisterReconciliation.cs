@@ -10,7 +10,7 @@ namespace Ordo.Cli.Registers;
 internal sealed record RegisterDiscrepancy(string Number, string Date, string IdempotencyKey, string Description);
 
 /// <summary>Compares the numbers in a register with the numbers on the user's documents, such as invoices.</summary>
-/// <remarks>Add all documents, then compare all entries, and then classify the unmatched numbers.</remarks>
+/// <remarks>Add all documents, then compare all entries in order, and then classify the unmatched numbers.</remarks>
 internal sealed class RegisterReconciliation
 {
     public const int MaxListedDifferences = 100_000;
@@ -23,6 +23,7 @@ internal sealed class RegisterReconciliation
     private readonly Dictionary<(string Name, string Series), RegisterPeriodInfo> _periods;
     private readonly DocumentNumberSet _unmatched = new();
     private readonly Dictionary<string, HashSet<DateOnly>> _documentDatesByPeriod = [];
+    private readonly Dictionary<(string Period, string Series), List<(long First, long Last)>> _skippedRanges = [];
     private readonly List<RegisterDiscrepancy> _differences = [];
 
     /// <param name="periodFilter">The only period to compare, or null for all.</param>
@@ -41,6 +42,7 @@ internal sealed class RegisterReconciliation
 
     public long DifferenceCount { get; private set; }
 
+    /// <summary>How many numbers were compared. Skipped ones do not count, because they need no document.</summary>
     public long EntryCount { get; private set; }
 
     public long VoidedCount { get; private set; }
@@ -79,7 +81,15 @@ internal sealed class RegisterReconciliation
 
     public void Compare(RegisterEntry entry)
     {
-        var isVoid = entry.VoidedAt is not null || entry.VoidReason is not null;
+        if (entry.Kind == NumberKind.Skipped)
+        {
+            var counter = (entry.Period, entry.Series ?? "");
+            _skippedRanges.TryAdd(counter, []);
+            _skippedRanges[counter].Add((entry.Id, entry.LastId ?? entry.Id));
+            return;
+        }
+
+        var isVoid = entry.Kind == NumberKind.Void;
         EntryCount++;
         VoidedCount += isVoid ? 1 : 0;
         var (text, occurrences) = RemoveDocuments(entry);
@@ -89,7 +99,7 @@ internal sealed class RegisterReconciliation
             (true, _) => $"void ({entry.VoidReason}), but issued",
             (false, 0) => entry.Date is null
                 ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
-                    + "cluster was restored from a backup that lacks this number, or the sequence was advanced"
+                    + "cluster was restored from a backup that lacks this number"
                 : "not issued",
             _ => $"issued {occurrences} times",
         };
@@ -103,8 +113,27 @@ internal sealed class RegisterReconciliation
     {
         foreach (var number in _unmatched.Numbers)
         {
-            ClassifyUnmatched(Format(number), number);
+            if (!IsSkipped(number))
+            {
+                ClassifyUnmatched(Format(number), number);
+            }
+            else if (_unmatched.Remove(number) is > 1 and var occurrences)
+            {
+                AddDifference(new RegisterDiscrepancy(Format(number), "", "", $"issued {occurrences} times"));
+            }
         }
+    }
+
+    private bool IsSkipped(ParsedNumber number)
+    {
+        if (!_skippedRanges.TryGetValue((GetPeriodName(number.Date), number.Series), out var ranges))
+        {
+            return false;
+        }
+
+        // No range ends at the largest ID, so the search returns the complement of the first later range's index.
+        var later = ~ranges.BinarySearch((number.Id, long.MaxValue));
+        return later > 0 && number.Id <= ranges[later - 1].Last;
     }
 
     /// <summary>Returns the text on the documents that have an entry's number, and how many there are.</summary>

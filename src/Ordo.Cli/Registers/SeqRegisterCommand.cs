@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Audit;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -11,7 +12,6 @@ namespace Ordo.Cli.Registers;
 internal static class SeqRegisterCommand
 {
     private const int CsvBufferSize = 16 * 1024;
-    private const string TableHeader = "number            date        idempotency key";
 
     public static CliCommand Create()
     {
@@ -29,6 +29,15 @@ internal static class SeqRegisterCommand
         {
             Description = "Show only void numbers, or with false the others.",
         };
+        var exceptions = new Option<bool>("--exceptions")
+        {
+            Description = "Show only void, skipped and restored numbers.",
+        };
+        var reference = CommonOptions.Text(
+            "--reference",
+            "TEXT",
+            "Show only the numbers with this reference. This scans the register, so add --period."
+        );
         var descending = new Option<bool>("--descending") { Description = "Start with the newest number." };
         var limit = CliOptions.IntegerOption("--limit", "Stop after this many entries.", 1, int.MaxValue);
         var after = CommonOptions.Text("--after", "NUMBER", "Continue after this document number.");
@@ -44,8 +53,8 @@ internal static class SeqRegisterCommand
         var series = new SeriesOption("Show only the numbers of this series.");
         var command = new CliCommand(
             "register",
-            "Lists the numbers that a sequence with a format has issued, except trimmed ones. Shows each "
-                + "number with its document date, its idempotency key, and whether it is void and why.",
+            "Lists the numbers of a sequence with a format, except trimmed ones. Shows whether each was issued, "
+                + "voided, skipped or restored, and by whom, when and why. A skipped range is one row.",
             "ordo seq register invoices --period 2026",
             "ordo seq register invoices --number INV-2026-01236",
             "ordo seq register invoices --period 2026 --csv > invoices-2026.csv"
@@ -53,11 +62,14 @@ internal static class SeqRegisterCommand
         {
             name,
             period,
+            descending,
+            limit,
+            after,
             csv,
             bom,
             semicolons,
         };
-        Option[] filters = [fromDate, toDate, number, series, key, voided, descending, limit, after];
+        Option[] filters = [fromDate, toDate, number, series, key, reference, voided, exceptions];
         Array.ForEach(filters, command.Add);
         command.RejectCombination(csv, GlobalOptions.Json);
         command.RequireFor(csv, bom, semicolons);
@@ -72,6 +84,8 @@ internal static class SeqRegisterCommand
                 Series = parsed.GetValue(series),
                 IdempotencyKey = parsed.GetValue(key),
                 Voided = parsed.GetValue(voided),
+                OnlyExceptions = parsed.GetValue(exceptions),
+                Reference = parsed.GetValue(reference),
                 Descending = parsed.GetValue(descending),
                 Limit = (int?)parsed.GetValue(limit),
                 After = parsed.GetValue(after),
@@ -144,15 +158,11 @@ internal static class SeqRegisterCommand
             {
                 if (isEmpty)
                 {
-                    await output.WriteLineAsync(TableHeader);
+                    await output.WriteLineAsync(AuditText.EntryHeader);
                     isEmpty = false;
                 }
 
-                var date = JsonOutput.FormatDate(entry.Date) ?? "unknown";
-                var voidSuffix = entry.VoidReason is null ? "" : $"  void: {entry.VoidReason}";
-                await output.WriteLineAsync(
-                    $"{entry.Number, -16}  {date, -10}  {entry.IdempotencyKey}{voidSuffix}".TrimEnd()
-                );
+                await output.WriteLineAsync(AuditText.Format(entry));
             }
         }
 

@@ -81,7 +81,7 @@ internal static partial class SeqResumeCommand
             {
                 if (!parsed.GetValue(yes))
                 {
-                    Confirm();
+                    Confirmation.ConfirmPlan();
                 }
 
                 await ExecuteAsync(run);
@@ -141,20 +141,6 @@ internal static partial class SeqResumeCommand
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException($"'{path}' cannot be read: {failure.Message}");
-        }
-    }
-
-    private static void Confirm()
-    {
-        if (Console.IsInputRedirected)
-        {
-            throw CommandException.Usage("Nothing was changed. To confirm the plan without a terminal, add --yes.");
-        }
-
-        Console.Error.Write("Apply this plan? It cannot be undone. [y/N] ");
-        if (StandardInput.Reader.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-        {
-            throw new CommandException("The plan was not confirmed, so nothing was changed.");
         }
     }
 

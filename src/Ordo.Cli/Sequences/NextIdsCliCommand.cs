@@ -36,6 +36,12 @@ internal static class NextIdsCliCommand
         var series = new SeriesOption(
             "The series whose counter to use, such as a branch. A format with {series} requires it."
         );
+        var reference = new Option<string>("--reference")
+        {
+            Description = "Names the document in the register, such as the ID of an order. Up to 100 characters.",
+            HelpName = "TEXT",
+            CustomParser = CliOptions.CreateValidatingParser(SequenceRules.ValidateReference),
+        };
         var preview = new Option<bool>("--preview")
         {
             Description = "Print the next document number without consuming or reserving it.",
@@ -57,11 +63,12 @@ internal static class NextIdsCliCommand
             key,
             date,
             series,
+            reference,
             preview,
             mustExist,
             fence,
         };
-        command.RejectCombination(preview, count, key, fence);
+        command.RejectCombination(preview, count, key, reference, fence);
         command.SetAction(async parsed =>
         {
             var idCount = (int)(parsed.GetValue(count) ?? 1);
@@ -80,7 +87,19 @@ internal static class NextIdsCliCommand
                     day ??= GetDefaultDate(series.Name);
                 }
 
-                await PrintNextAsync(parsed, GetSequence, idCount, parsed.GetValue(key), day);
+                if (parsed.GetValue(reference) is not null)
+                {
+                    day ??= GetDefaultDate(reference.Name);
+                }
+
+                await PrintNextAsync(
+                    parsed,
+                    GetSequence,
+                    idCount,
+                    parsed.GetValue(key),
+                    parsed.GetValue(reference),
+                    day
+                );
             }
 
             ISequence GetSequence(IOrdoClient client)
@@ -105,6 +124,7 @@ internal static class NextIdsCliCommand
         Func<IOrdoClient, ISequence> getSequence,
         int count,
         string? key,
+        string? reference,
         DateOnly? date
     )
     {
@@ -129,7 +149,7 @@ internal static class NextIdsCliCommand
 
         if (date is { } day)
         {
-            var numbers = await sequence.NextNumbersAsync(day, count, key);
+            var numbers = await sequence.NextNumbersAsync(day, count, key, reference);
             PrintNumbers(parsed, sequence.Name, numbers, hasKey);
             if (!parsed.WantsJson)
             {

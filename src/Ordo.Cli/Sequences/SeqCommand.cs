@@ -31,6 +31,7 @@ internal static class SeqCommand
             ),
             CreateDeleteCommand(),
             SeqRegisterCommand.Create(),
+            SeqReportCommand.Create(),
             RegisterCommands.CreateVoidCommand(),
             RegisterCommands.CreateCloseCommand(),
             RegisterCommands.CreateReopenCommand(),
@@ -163,15 +164,24 @@ internal static class SeqCommand
                 + "a format, the last ID."
         );
         after.Required = true;
+        var reason = new Option<string>("--reason")
+        {
+            Description = "Why the numbers are skipped. The register and the audit log show it.",
+            HelpName = "TEXT",
+            CustomParser = CliOptions.CreateValidatingParser(StateMachine.SequenceRules.ValidateReason),
+        };
+        var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "advance",
-            "Makes a sequence continue after a number. It never lowers a counter, so it cannot be undone.",
-            "ordo seq advance tickets --after 1235",
-            "ordo seq advance invoices --after INV-2026-01235"
+            "Makes a sequence continue after a number. It cannot be undone, so it first shows what it will skip.",
+            "ordo seq advance tickets --after 1235 --yes",
+            "ordo seq advance invoices --after INV-2026-01235 --reason \"issued by the old system\""
         )
         {
             name,
             after,
+            reason,
+            yes,
         };
         command.SetAction(async parsed =>
         {
@@ -179,20 +189,46 @@ internal static class SeqCommand
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var before = await sequence.GetAsync();
             var number = parsed.GetRequiredValue(after);
-            var result =
+            var target =
                 before is { Format: null }
                 && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-                    ? await sequence.AdvanceAsync(id)
-                    : await sequence.AdvanceAsync(number);
+                    ? new Proto.PreviewAdvanceRequest { Name = sequence.Name, AfterId = id }
+                    : new Proto.PreviewAdvanceRequest { Name = sequence.Name, AfterNumber = number };
+            if (!parsed.GetValue(yes))
+            {
+                await ConfirmAdvanceAsync(client, target);
+            }
+
+            var result = target.HasAfterId
+                ? await sequence.AdvanceAsync(target.AfterId, parsed.GetValue(reason))
+                : await sequence.AdvanceAsync(number, parsed.GetValue(reason));
             parsed.PrintResult(
                 result.Changed
-                    ? $"{sequence.Name} continues with {result.Next} instead of {result.PreviousNext}"
+                    ? $"{sequence.Name} continues with {result.Next} instead of {result.PreviousNext} "
+                        + $"({result.SkippedCount:N0} skipped)"
                     : $"nothing changed: {sequence.Name} already continues with {result.Next}",
                 result.ToProto()
             );
             SequencePrinter.WarnIfSuspended(before);
         });
         return command;
+    }
+
+    private static async Task ConfirmAdvanceAsync(OrdoClient client, Proto.PreviewAdvanceRequest target)
+    {
+        var plan = await client.UnaryInvoker.InvokeReadAsync(
+            static (member, request, call) => member.Sequences.PreviewAdvanceAsync(request, call),
+            target,
+            CancellationToken.None
+        );
+        if (plan.SkippedCount > 0)
+        {
+            var count = plan.SkippedCount == 1 ? "1 number" : $"{plan.SkippedCount:N0} numbers";
+            StandardError.WriteLine(
+                $"{target.Name} will skip {count}, and continue with {plan.Next} instead of {plan.PreviousNext}."
+            );
+            Confirmation.ConfirmPlan();
+        }
     }
 
     private static CliCommand CreateDeleteCommand()

@@ -70,7 +70,10 @@ internal static class SequencePrinter
             var trimmed = period.Trimmed ? ", trimmed" : "";
             var closed = period.ClosedAt is { } closedAt ? $", closed on {closedAt.UtcDateTime:yyyy-MM-dd}" : "";
             var series = period.Series is null ? "" : $", series {period.Series}";
-            yield return $"{period.Name}{series}: {last}, {period.VoidedCount} void{closed}{trimmed}";
+            var skipped = period.SkippedCount > 0 ? $", {period.SkippedCount} skipped" : "";
+            var restored = period.RestoredCount > 0 ? $", {period.RestoredCount} restored" : "";
+            var counts = $"{period.IssuedCount} issued, {period.VoidedCount} void{skipped}{restored}";
+            yield return $"{period.Name}{series}: {last}, {counts}{closed}{trimmed}";
         }
     }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -9,13 +8,6 @@ namespace Ordo.Cli.Topics;
 /// <summary>The options that say where a read or a consumer starts.</summary>
 internal sealed class StartOptions
 {
-    private static readonly string[] TimeFormats =
-    [
-        "yyyy-MM-dd",
-        "yyyy-MM-dd'T'HH:mmK",
-        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
-    ];
-
     private readonly Option<long?> _offset = CliOptions.IntegerOption(
         "--offset",
         "Start at this offset.",
@@ -39,18 +31,7 @@ internal sealed class StartOptions
         long.MaxValue
     );
 
-    private readonly Option<string> _since = new("--since")
-    {
-        Description =
-            "Start with the messages since a time such as 2026-12-31T08:00:00Z, or of the last 10m, 2h or 7d. "
-            + "A time without a zone is local.",
-        HelpName = "TIME",
-        CustomParser = CliOptions.CreateValidatingParser(static text =>
-            ParseTime(text!) is null
-                ? $"--since must be a time such as 2026-12-31T08:00:00Z or an age such as 10m, not '{text}'"
-                : null
-        ),
-    };
+    private readonly SinceOption _since = new("Start with the messages");
 
     /// <summary>Adds the options to a command.</summary>
     public StartOptions(CliCommand command, bool isRequired = false)
@@ -75,27 +56,7 @@ internal sealed class StartOptions
         {
             ({ } offset, _, _) => new TopicCursor(offset, parsed.GetValue(_topicId)),
             (_, { } count, _) => TopicStart.Last(count),
-            (_, _, { } since) => TopicStart.Since(ParseTime(since)!.Value),
+            (_, _, { } since) => TopicStart.Since(since),
             _ => TopicStart.Oldest,
         };
-
-    private static DateTimeOffset? ParseTime(string text)
-    {
-        if (DurationOption.TryParse(text) is { } age)
-        {
-            var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-            return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, nowMs - (long)age.TotalMilliseconds));
-        }
-
-        var iso = text.Replace(' ', 'T');
-        return DateTimeOffset.TryParseExact(
-            iso,
-            TimeFormats,
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.None,
-            out var time
-        )
-            ? time
-            : null;
-    }
 }

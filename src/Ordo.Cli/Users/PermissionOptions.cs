@@ -11,7 +11,8 @@ internal sealed class PermissionOptions
     private readonly Option<string[]> _read = CreatePrefixOption(
         "--read",
         "Let the user read the sequences, topics and locks whose names have this prefix. A path such as /app "
-            + "matches that node of the tree and its descendants. The empty prefix '' matches all names and paths."
+            + "matches that node of the tree and its descendants. The empty prefix '' matches all names and paths, "
+            + "except the audit log. To allow that, use __audit."
     );
 
     private readonly Option<string[]> _write = CreatePrefixOption(
@@ -24,8 +25,8 @@ internal sealed class PermissionOptions
     private readonly Option<string[]> _admin = CreatePrefixOption(
         "--admin",
         "Let the user read, write, update and delete the sequences and topics whose names start with this "
-            + "prefix. The empty prefix '' also allows managing members and users. With a path, the user can "
-            + "read and write that subtree regardless of its ACLs."
+            + "prefix. The empty prefix '' also allows managing members and users, and reading the audit log. "
+            + "With a path, the user can read and write that subtree regardless of its ACLs."
     );
 
     private readonly Option<bool> _backup = new("--backup")

@@ -32,6 +32,15 @@ public sealed record ClusterMember
 
     /// <summary>The progress of the snapshot that the member needs to catch up, or null if it needs none.</summary>
     public SnapshotTransferInfo? SnapshotTransfer { get; init; }
+
+    /// <summary>The free bytes on the file system of the member's data directory, or null if unknown.</summary>
+    public long? FreeDiskBytes { get; init; }
+
+    /// <summary>When a client last confirmed a backup to the member, or null if none has since it started.</summary>
+    public DateTimeOffset? BackupConfirmedAt { get; init; }
+
+    /// <summary>When the member's certificate expires. Null if unknown, or without TLS.</summary>
+    public DateTimeOffset? CertificateExpiresAt { get; init; }
 }
 
 /// <summary>How much of a snapshot a member has received.</summary>

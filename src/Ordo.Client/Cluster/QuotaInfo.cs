@@ -89,4 +89,7 @@ public enum QuotaKind
     /// The same usage, with the lower limit at which messages and expiring keys are rejected.
     /// </summary>
     LowPriorityDisk = 17,
+
+    /// <summary>The records of the audit log.</summary>
+    Audit = 18,
 }

@@ -40,6 +40,7 @@ internal sealed class MemberChannel : IDisposable
         Leases = new(invoker);
         Locks = new(invoker);
         Users = new(invoker);
+        Audit = new(invoker);
     }
 
     public ClusterService.ClusterServiceClient Cluster { get; }
@@ -52,6 +53,7 @@ internal sealed class MemberChannel : IDisposable
     public LeaseService.LeaseServiceClient Leases { get; }
     public LockService.LockServiceClient Locks { get; }
     public UserService.UserServiceClient Users { get; }
+    public AuditService.AuditServiceClient Audit { get; }
 
     /// <inheritdoc cref="ITransportConnection.ReadCount"/>
     public long ReadCount => _connection.ReadCount;

@@ -7,6 +7,7 @@ namespace Ordo.Client;
 [Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Source, AllowNullPropertyAssignment = false)]
 internal static partial class FilterMapper
 {
+    [MapProperty(nameof(RegisterFilter.OnlyExceptions), nameof(ListEntriesRequest.Exceptions))]
     public static partial ListEntriesRequest ToRequest(this RegisterFilter filter);
 
     private static string FormatDate(DateOnly date) => date.ToProto();

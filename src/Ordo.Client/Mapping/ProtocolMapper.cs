@@ -48,6 +48,7 @@ internal static partial class ProtocolMapper
         Map(source) with
         {
             Series = source.HasSeries ? source.Series : null,
+            FirstNumber = source.HasFirstNumber ? source.FirstNumber : null,
             LastNumber = source.HasLastNumber ? source.LastNumber : null,
         };
 
@@ -56,7 +57,13 @@ internal static partial class ProtocolMapper
         Map(source) with
         {
             Series = source.HasSeries ? source.Series : null,
+            LastNumber = source.HasLastNumber ? source.LastNumber : null,
+            LastId = source.HasLastId ? source.LastId : null,
+            CreatedBy = source.HasCreatedBy ? source.CreatedBy : null,
+            Reason = source.HasReason ? source.Reason : null,
+            Reference = source.HasReference ? source.Reference : null,
             IdempotencyKey = source.HasIdempotencyKey ? source.IdempotencyKey : null,
+            VoidedBy = source.HasVoidedBy ? source.VoidedBy : null,
             VoidReason = source.HasVoidReason ? source.VoidReason : null,
         };
 
@@ -168,6 +175,7 @@ internal static partial class ProtocolMapper
         {
             Version = source.HasVersion ? source.Version : null,
             Problem = source.HasProblem ? source.Problem : null,
+            FreeDiskBytes = source.HasFreeDiskBytes ? source.FreeDiskBytes : null,
         };
 
     public static partial ClusterSettings ToModel(this V1.ClusterSettings source);

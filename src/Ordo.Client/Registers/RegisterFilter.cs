@@ -12,7 +12,7 @@ public sealed record RegisterFilter
     /// <summary>The highest ID.</summary>
     public long? ToId { get; init; }
 
-    /// <summary>The earliest document date.</summary>
+    /// <summary>The earliest document date. An entry without a date matches every date of its period.</summary>
     public DateOnly? FromDate { get; init; }
 
     /// <summary>The latest document date.</summary>
@@ -30,8 +30,14 @@ public sealed record RegisterFilter
     /// <summary>The idempotency key with which the numbers were issued.</summary>
     public string? IdempotencyKey { get; init; }
 
+    /// <summary>The reference of the document. Finding it takes a scan, so set <see cref="Period"/> too.</summary>
+    public string? Reference { get; init; }
+
     /// <summary>True for only the void entries, or false for only the others.</summary>
     public bool? Voided { get; init; }
+
+    /// <summary>Whether to list only void, skipped and restored numbers. Restored ones then form ranges.</summary>
+    public bool OnlyExceptions { get; init; }
 
     /// <summary>Whether to start with the last number of the newest period.</summary>
     public bool Descending { get; init; }

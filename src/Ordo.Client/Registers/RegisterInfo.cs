@@ -50,6 +50,9 @@ public sealed record RegisterPeriodInfo
     /// <summary>The last ID that was issued, or <c>Start - 1</c> if there is none.</summary>
     public long LastId { get; init; }
 
+    /// <summary>The first formatted number, or null if there is none.</summary>
+    public string? FirstNumber { get; init; }
+
     /// <summary>The last formatted number, or null if there is none.</summary>
     public string? LastNumber { get; init; }
 
@@ -58,6 +61,15 @@ public sealed record RegisterPeriodInfo
 
     /// <summary>How many of the numbers are void.</summary>
     public long VoidedCount { get; init; }
+
+    /// <summary>How many numbers were issued and are not void.</summary>
+    public long IssuedCount { get; init; }
+
+    /// <summary>How many numbers were skipped and are not void.</summary>
+    public long SkippedCount { get; init; }
+
+    /// <summary>How many numbers were accounted for after a restore and are not void.</summary>
+    public long RestoredCount { get; init; }
 
     /// <summary>When the period was closed, or null while it is open.</summary>
     public DateTimeOffset? ClosedAt { get; init; }

@@ -13,10 +13,11 @@ internal sealed partial class SequenceHandle
     public ValueTask<DocumentNumber> NextNumberAsync(
         DateOnly date,
         string? idempotencyKey = null,
+        string? reference = null,
         CancellationToken cancellationToken = default
     ) =>
         IssueAsync(
-            CreateNumberRequest(date, count: 1, idempotencyKey),
+            CreateNumberRequest(date, count: 1, idempotencyKey, reference),
             static (response, _) => response.Next.ToNumber(index: 0),
             static number => number.Id,
             cancellationToken
@@ -26,10 +27,11 @@ internal sealed partial class SequenceHandle
         DateOnly date,
         int count,
         string? idempotencyKey = null,
+        string? reference = null,
         CancellationToken cancellationToken = default
     ) =>
         IssueAsync(
-            CreateNumberRequest(date, count, idempotencyKey),
+            CreateNumberRequest(date, count, idempotencyKey, reference),
             static (response, _) => response.Next.ToNumbers(),
             static numbers => numbers[0].Id,
             cancellationToken
@@ -145,7 +147,7 @@ internal sealed partial class SequenceHandle
         return (int)reply.PeriodCount;
     }
 
-    private NextRequest CreateNumberRequest(DateOnly date, int count, string? idempotencyKey)
+    private NextRequest CreateNumberRequest(DateOnly date, int count, string? idempotencyKey, string? reference)
     {
         ClientLimits.CheckNumberRequest(date, count);
         var request = CreateRequest(count, idempotencyKey);
@@ -153,6 +155,11 @@ internal sealed partial class SequenceHandle
         if (Series is not null)
         {
             request.Series = Series;
+        }
+
+        if (reference is not null)
+        {
+            request.Reference = reference;
         }
 
         return request;

@@ -14,4 +14,7 @@ public sealed record AdvanceResult
 
     /// <summary>Whether the call raised the counter.</summary>
     public bool Changed { get; init; }
+
+    /// <summary>How many numbers the call skipped.</summary>
+    public long SkippedCount { get; init; }
 }

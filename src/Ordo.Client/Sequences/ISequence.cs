@@ -75,12 +75,17 @@ public partial interface ISequence
     /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same result, even if
     /// the retry has a different date.
     /// </param>
+    /// <param name="reference">
+    /// A text for the register, such as the ID of an order, or null. It has 1 to 100 characters on one line. A retry
+    /// with the same key must not have another reference.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The number, and the date that the document must show.</returns>
     /// <inheritdoc cref="NextAsync" path="/exception"/>
     ValueTask<DocumentNumber> NextNumberAsync(
         DateOnly date,
         string? idempotencyKey = null,
+        string? reference = null,
         CancellationToken cancellationToken = default
     );
 
@@ -93,6 +98,10 @@ public partial interface ISequence
     /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same result, even if
     /// the retry has a different date.
     /// </param>
+    /// <param name="reference">
+    /// A text for the register, such as the ID of an order, or null. It has 1 to 100 characters on one line. A retry
+    /// with the same key must not have another reference.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The numbers in order.</returns>
     /// <inheritdoc cref="NextAsync" path="/exception"/>
@@ -100,6 +109,7 @@ public partial interface ISequence
         DateOnly date,
         int count,
         string? idempotencyKey = null,
+        string? reference = null,
         CancellationToken cancellationToken = default
     );
 
@@ -167,17 +177,23 @@ public partial interface ISequence
     /// A document number such as <c>INV-2026-00041</c>, which selects its period and series. The series of the handle
     /// is ignored. The sequence must have a format.
     /// </param>
+    /// <param name="reason">The reason for the audit log: 1 to 500 characters on one line, or null.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The next number before and after the call.</returns>
     /// <exception cref="ArgumentException">The number is empty.</exception>
     /// <exception cref="OrdoRejectedException">The sequence does not exist, or the number does not fit it.</exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<AdvanceResult> AdvanceAsync(string afterNumber, CancellationToken cancellationToken = default);
+    Task<AdvanceResult> AdvanceAsync(
+        string afterNumber,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Makes a sequence without a format continue after an ID.</summary>
     /// <remarks>It never lowers a counter or resumes a suspended sequence. It needs the admin permission.</remarks>
     /// <param name="afterId">The highest ID in use.</param>
+    /// <param name="reason">The reason for the audit log: 1 to 500 characters on one line, or null.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The next ID before and after the call.</returns>
     /// <exception cref="OrdoRejectedException">
@@ -185,7 +201,11 @@ public partial interface ISequence
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<AdvanceResult> AdvanceAsync(long afterId, CancellationToken cancellationToken = default);
+    Task<AdvanceResult> AdvanceAsync(
+        long afterId,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Reads the sequence's last issued ID and its definition, such as its step.</summary>
     /// <param name="readLevel">The consistency of the read.</param>

@@ -130,14 +130,22 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             OrdoErrorCode.SequenceNotFound
         );
 
-    public Task<AdvanceResult> AdvanceAsync(string afterNumber, CancellationToken cancellationToken = default)
+    public Task<AdvanceResult> AdvanceAsync(
+        string afterNumber,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(afterNumber);
-        return AdvanceAsync(new AdvanceSequenceRequest { AfterNumber = afterNumber }, cancellationToken);
+        return AdvanceAsync(new AdvanceSequenceRequest { AfterNumber = afterNumber }, reason, cancellationToken);
     }
 
-    public Task<AdvanceResult> AdvanceAsync(long afterId, CancellationToken cancellationToken = default) =>
-        AdvanceAsync(new AdvanceSequenceRequest { AfterId = afterId }, cancellationToken);
+    public Task<AdvanceResult> AdvanceAsync(
+        long afterId,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        AdvanceAsync(new AdvanceSequenceRequest { AfterId = afterId }, reason, cancellationToken);
 
     public async Task<IdempotencyKeyInfo?> GetIdempotencyKeyAsync(
         string idempotencyKey,
@@ -247,10 +255,19 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             getFirstId
         );
 
-    private async Task<AdvanceResult> AdvanceAsync(AdvanceSequenceRequest request, CancellationToken cancellationToken)
+    private async Task<AdvanceResult> AdvanceAsync(
+        AdvanceSequenceRequest request,
+        string? reason,
+        CancellationToken cancellationToken
+    )
     {
         request.Name = name;
         request.Fence = Fence;
+        if (reason is not null)
+        {
+            request.Reason = reason;
+        }
+
         var reply = await client
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Sequences.AdvanceSequenceAsync(request, call),

@@ -94,7 +94,9 @@ public static class CliOptions
             return number;
         }
 
-        result.AddError($"{name} must be {FormatRange(min, max)}, not '{text}'");
+        var hasUnit = text is [>= '0' and <= '9', .., var last] && char.IsLetter(last);
+        var expected = hasUnit ? "a whole number without a unit" : FormatRange(min, max);
+        result.AddError($"{name} must be {expected}, not '{text}'");
         return null;
     }
 

@@ -276,7 +276,8 @@ internal sealed class RaftLogBackend : ILogBackend
     public bool TryProposeConfiguration(ConfigurationProposal proposal, OrdoState state)
     {
         var command = new ByteWriter();
-        ClusterConfigurationCodec.WriteLogEntry(command, proposal.Configuration);
+        var record = proposal.Describe(state, _stepTime.WallClockUnixMs);
+        ClusterConfigurationCodec.WriteLogEntry(command, proposal.Configuration, record);
         return Raft.TryProposeMembershipChange(_selfId, command.ToArray());
     }
 

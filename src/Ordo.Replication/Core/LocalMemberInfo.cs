@@ -19,6 +19,12 @@ public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 /// <summary>How much of a peer's snapshot a member has. Both values are 0 until a peer has offered one.</summary>
 public sealed record SnapshotTransferProgress(long ReceivedBytes, long TotalBytes);
 
+/// <summary>What the process around a member has measured. The member only passes it on, for operators.</summary>
+/// <param name="FreeDiskBytes">The free space for the data directory, or null if it is unknown.</param>
+/// <param name="BackupConfirmedAt">When a client last confirmed a backup, in Unix seconds, or 0.</param>
+/// <param name="CertificateExpiresAt">When the member's certificate expires, in Unix seconds, or 0.</param>
+public readonly record struct HostStatus(long? FreeDiskBytes, uint BackupConfirmedAt, uint CertificateExpiresAt);
+
 /// <summary>An immutable copy of a member's status after a step.</summary>
 public sealed record LocalMemberInfo
 {
@@ -38,6 +44,8 @@ public sealed record LocalMemberInfo
 
     /// <summary>The progress of the snapshot that the member needs to catch up, or null if it needs none.</summary>
     public SnapshotTransferProgress? SnapshotTransfer { get; init; }
+
+    public HostStatus Host { get; init; }
 
     /// <summary>The latest cluster configuration that this member has applied.</summary>
     public required ClusterConfiguration Configuration { get; init; }

@@ -81,6 +81,7 @@ public sealed class Member
     private Instant _nextScrubAt;
     private bool _hasFreeDiskSpace = true;
     private TimeSpan _flushTime;
+    private HostStatus _hostStatus;
     private LogIndex _savedSnapshotIndex;
     private bool _isDraining;
     private LogIndex? _finalSnapshotIndex; // The log index that the snapshot saved at shutdown must include.
@@ -320,6 +321,7 @@ public sealed class Member
             Problem = Problem,
             AppliedIndex = AppliedIndex,
             FlushTime = _flushTime,
+            Host = _hostStatus,
             SnapshotTransfer = _snapshotFetcher.Progress,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
@@ -448,6 +450,9 @@ public sealed class Member
             case FreeSpaceChangedInput freeSpace:
                 LogBackend.HandleInput(input);
                 _hasFreeDiskSpace = freeSpace.HasFreeSpace;
+                break;
+            case HostStatusInput host:
+                _hostStatus = host.Status;
                 break;
             case TransferLeadershipInput transfer:
                 LogBackend.TransferLeadership(transfer.To);
@@ -767,7 +772,7 @@ public sealed class Member
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            State.ApplyClusterConfiguration(entry.Command.Span);
+            ClusterConfigurationCodec.ApplyLogEntry(State, entry.Command.Span, _effects.Events);
             UpdateClusterConfiguration();
             RecordApplied(entry);
             return;
@@ -1088,6 +1093,7 @@ public sealed class Member
             IsAwaitingRepair = IsAwaitingRepair,
             Term = LogBackend.Status.Term,
             StoredIndex = IsAwaitingRepair ? default : storedIndex,
+            Host = _hostStatus,
             SnapshotTransfer = _snapshotFetcher.Progress,
             Problem = Problem,
         };

@@ -222,6 +222,8 @@ public sealed record MemberStatus(
 
     /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
     public SnapshotTransferProgress? SnapshotTransfer { get; init; }
+
+    public HostStatus Host { get; init; }
 }
 
 /// <summary>

@@ -66,6 +66,9 @@ public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber,
 /// <summary>The disk has become full, or has free space again.</summary>
 public sealed record FreeSpaceChangedInput(bool HasFreeSpace) : MemberInput;
 
+/// <summary>New measurements for the member's status.</summary>
+public sealed record HostStatusInput(HostStatus Status) : MemberInput;
+
 /// <summary>An attempt to save a snapshot has ended. If it failed, the log must not be truncated.</summary>
 public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput
 {

@@ -8,8 +8,11 @@ namespace Ordo.Replication;
 /// matters only if the command has no effect, because an applied configuration ends the proposal first.
 /// </remarks>
 /// <param name="request">The operator's request, or null for an automatic change.</param>
-public sealed class ConfigurationProposal(ClusterConfiguration configuration, MembershipChangeInput? request)
-    : ICommandCallback
+public sealed class ConfigurationProposal(
+    ClusterConfiguration previous,
+    ClusterConfiguration configuration,
+    MembershipChangeInput? request
+) : ICommandCallback
 {
     internal static readonly Failure PermissionLost = new(
         FailureKind.Rejected,
@@ -37,6 +40,35 @@ public sealed class ConfigurationProposal(ClusterConfiguration configuration, Me
 
     public void OnFailed(in Failure failure) =>
         End()?.OnFailed(failure.Kind == FailureKind.OutcomeUnknown ? Interrupted : failure);
+
+    /// <summary>Returns the audit record of the change, or null if it changes no member.</summary>
+    internal AuditRecord? Describe(OrdoState state, long wallClockMs)
+    {
+        // A proposal changes at most one member.
+        var before = previous.Members.Except(configuration.Members).SingleOrDefault();
+        var after = configuration.Members.Except(previous.Members).SingleOrDefault();
+        if ((after ?? before) is not { } member)
+        {
+            return null;
+        }
+
+        var action = (before, after) switch
+        {
+            (null, _) => "member.add",
+            (_, null) => "member.remove",
+            (_, { IsWaitingToJoin: true }) => "member.replace",
+            ({ IsVoter: false }, { IsVoter: true }) => "member.promote",
+            _ => "member.update",
+        };
+        var role = ("role", member.IsVoter ? "voter" : "learner");
+        (string, string)[] details = member.PeerAddress.Length > 0 ? [("address", member.PeerAddress), role] : [role];
+        var nameWithoutUser = Principal == Principal.Anonymous ? AuditRules.AnonymousUser : AuditRules.SystemUser;
+        return new AuditRecord(action, member.Id.ToString(), details)
+        {
+            User = state.FindUser(Principal)?.Name ?? nameWithoutUser,
+            TimeMs = Math.Clamp(wallClockMs, 0, CommandCodec.MaxUnixTimeMs),
+        };
+    }
 
     /// <summary>Ends the proposal, because the member has applied its version or a later one.</summary>
     internal void OnConfigurationApplied(ClusterConfiguration applied, ulong position, MemberEffects effects)

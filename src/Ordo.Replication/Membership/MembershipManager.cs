@@ -134,7 +134,7 @@ internal sealed class MembershipManager(
         {
             effects.CommandFailures.Add((request.Callback, invalid));
         }
-        else if (!TryPropose(new ConfigurationProposal(next, request), log, state))
+        else if (!TryPropose(new ConfigurationProposal(Configuration, next, request), log, state))
         {
             const string reason = "The log cannot accept a membership change now. Retry after a moment.";
             effects.CommandFailures.Add((request.Callback, new Failure(FailureKind.Unavailable, reason)));
@@ -153,7 +153,7 @@ internal sealed class MembershipManager(
             && PlanAutomaticChange(log, state.ClusterFeatureLevel, now) is { } next
         )
         {
-            TryPropose(new ConfigurationProposal(next, request: null), log, state);
+            TryPropose(new ConfigurationProposal(Configuration, next, request: null), log, state);
         }
     }
 

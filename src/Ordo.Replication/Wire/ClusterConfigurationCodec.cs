@@ -91,19 +91,33 @@ public static class ClusterConfigurationCodec
     /// Writes the payload of a configuration change. It starts with the membership, which is the only part that Raft
     /// reads.
     /// </summary>
-    internal static void WriteLogEntry(ByteWriter writer, ClusterConfiguration configuration)
+    internal static void WriteLogEntry(
+        ByteWriter writer,
+        ClusterConfiguration configuration,
+        AuditRecord? record = null
+    )
     {
         configuration.Membership.Write(writer);
         Write(writer, configuration);
+        AuditRecord.Write(writer, record);
     }
 
     /// <exception cref="MemberInvariantException">The entry is malformed.</exception>
-    public static ClusterConfiguration ReadLogEntry(ReadOnlySpan<byte> command)
+    public static ClusterConfiguration ReadLogEntry(ReadOnlySpan<byte> command) => Decode(command).Configuration;
+
+    /// <summary>Applies a configuration change of the Raft log together with its audit record.</summary>
+    /// <exception cref="MemberInvariantException">The entry is malformed.</exception>
+    public static void ApplyLogEntry(OrdoState state, ReadOnlySpan<byte> command, List<StateEvent>? events = null) =>
+        state.ApplyClusterConfiguration(command, Decode(command).Record, events);
+
+    private static (ClusterConfiguration Configuration, AuditRecord? Record) Decode(ReadOnlySpan<byte> command)
     {
         var reader = new ByteReader(command);
         _ = Membership.Read(ref reader);
-        return Read(ref reader) is { } configuration && reader.IsFullyConsumed
-            ? configuration
+        var configuration = Read(ref reader);
+        var record = AuditRecord.Read(ref reader);
+        return configuration is not null && reader.IsFullyConsumed
+            ? (configuration, record)
             : throw new MemberInvariantException("A configuration change in the log is malformed.");
     }
 

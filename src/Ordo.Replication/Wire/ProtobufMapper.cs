@@ -109,8 +109,9 @@ internal static class ProtobufMapper
         };
     }
 
-    public static StatusMessage ToMessage(MemberStatus status) =>
-        new()
+    public static StatusMessage ToMessage(MemberStatus status)
+    {
+        var message = new StatusMessage
         {
             Role = (StatusMessage.Types.Role)status.Role,
             AppliedIndex = status.AppliedIndex.Value,
@@ -130,7 +131,16 @@ internal static class ProtobufMapper
             SnapshotTransfer = status.SnapshotTransfer is var (received, total)
                 ? new SnapshotTransferMessage { ReceivedBytes = received, TotalBytes = total }
                 : null,
+            BackupConfirmedAt = status.Host.BackupConfirmedAt,
+            CertificateExpiresAt = status.Host.CertificateExpiresAt,
         };
+        if (status.Host.FreeDiskBytes is { } freeDiskBytes)
+        {
+            message.FreeDiskBytes = freeDiskBytes;
+        }
+
+        return message;
+    }
 
     public static MemberStatus? ToStatus(StatusMessage? message)
     {
@@ -164,6 +174,11 @@ internal static class ProtobufMapper
             Term = new Term(message.Term),
             Problem = message.Problem.Length == 0 ? null : message.Problem,
             StoredIndex = new LogIndex(message.StoredIndex),
+            Host = new HostStatus(
+                message.HasFreeDiskBytes ? message.FreeDiskBytes : null,
+                message.BackupConfirmedAt,
+                message.CertificateExpiresAt
+            ),
             SnapshotTransfer = transfer is null ? null : new(transfer.ReceivedBytes, transfer.TotalBytes),
         };
     }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 using Ordo.Server.WebConsole;
 using Ordo.Shared;
 
@@ -18,7 +19,7 @@ internal static class BrowserPolicyMiddleware
     /// Adds the middleware. Call this method after adding routing. Call it before adding authentication, because a CORS
     /// preflight request carries no token and would be denied.
     /// </summary>
-    public static void Use(IApplicationBuilder app, OrdoMemberOptions options)
+    public static void Use(IApplicationBuilder app, OrdoMemberOptions options, SecurityLog log)
     {
         var policy = new BrowserPolicy(
             GetAllowedHosts(options),
@@ -34,6 +35,8 @@ internal static class BrowserPolicyMiddleware
                     return next(context);
                 }
 
+                var source = new RequestSource(SecurityLog.UnknownUser, "http", context.Connection.RemoteIpAddress);
+                log.Write(source, "Other", OrdoErrorCode.Forbidden, rejection.Message);
                 context.Response.WriteProblem(new OperationError(OrdoErrorCode.Forbidden, rejection.Message));
                 return Task.CompletedTask;
             }

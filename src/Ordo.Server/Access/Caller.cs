@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
@@ -27,6 +28,7 @@ internal sealed class Caller
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _clientCertificate;
     private UserLookup? _lastLookup;
+    private string? _lastUserName;
 
     /// <summary>
     /// These two fields keep a request from waiting twice for the member's user list. The first is for local reads,
@@ -64,11 +66,8 @@ internal sealed class Caller
     /// <summary>The front end that the client uses: http, grpc, zookeeper or embedded.</summary>
     public required string Api { get; init; }
 
-    /// <summary>The user that the credentials identified last, even if that user has since been revoked.</summary>
-    public AccessUser? LastKnownUser { get; private set; }
-
-    /// <summary>The name in the audit log. No user can have a name with parentheses.</summary>
-    public string NameForAudit => LastKnownUser?.Name ?? (_authenticator is null ? "(application)" : "(anonymous)");
+    /// <summary>Describes this client for the log. A user keeps its name even after it has been revoked.</summary>
+    public RequestSource Source => new(_lastUserName ?? PlaceholderName, Api, Address);
 
     /// <summary>The user that the credentials identify now, or null.</summary>
     public AccessUser? User => _authenticator is null ? null : FindUser(_authenticator.Users);
@@ -99,6 +98,13 @@ internal sealed class Caller
 
     private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 
+    private string PlaceholderName =>
+        _authenticator switch
+        {
+            null => AuditRules.SystemUser,
+            _ => HasCredentials ? SecurityLog.UnknownUser : AuditRules.AnonymousUser,
+        };
+
     /// <summary>
     /// Returns the error for a user who lacks a permission on a sequence, topic or lock. An empty
     /// <paramref name="name"/> means all names.
@@ -109,6 +115,8 @@ internal sealed class Caller
         var target = name.Length switch
         {
             0 => "all names",
+            <= ResourceNameRules.MaxLength when AuditRules.IsReserved(name) =>
+                $"'{name}', which needs a prefix that starts with '{AuditRules.TopicName}'",
             <= ResourceNameRules.MaxLength => $"'{name}'",
             // The name is truncated, because authorization runs before its length is validated.
             _ => ClientInputText.QuoteAndTruncate(name),
@@ -250,7 +258,7 @@ internal sealed class Caller
                 ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
                 : FindUserByCertificate(users);
             _lastLookup = lookup = new UserLookup(users, found);
-            LastKnownUser = found ?? LastKnownUser;
+            _lastUserName = found?.Name ?? _lastUserName;
         }
 
         return lookup.User;

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -66,7 +67,13 @@ internal static class EndpointAuthorization
             return;
         }
 
-        await PermissionRequirement.AuditIfAdministrativeAsync(context, denial);
+        if (denial.IsDenial)
+        {
+            var log = context.RequestServices.GetRequiredService<OperationHost>().Member.SecurityLog;
+            var action = context.FindOperation()?.Rpc.Name ?? "Other";
+            log.Write(context.GetCaller().Source, action, denial.Code, denial.Message);
+        }
+
         await DenialResponse.WriteAsync(context, denial);
     }
 }

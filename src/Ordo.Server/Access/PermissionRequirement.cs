@@ -1,10 +1,7 @@
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Features;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
@@ -30,28 +27,6 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
 
         var name = permission == Permission.None ? "" : GetTargetName(context);
         return context.GetCaller().AuthorizeAsync(permission, name, isLocalRead(context));
-    }
-
-    /// <summary>Records a user's REST request that was forbidden before it could reach its operation.</summary>
-    public static async Task AuditIfAdministrativeAsync(HttpContext context, OperationError denial)
-    {
-        if (denial.Code != OrdoErrorCode.Forbidden || RestRoute.Find(context) is not { Operation: var operation })
-        {
-            return;
-        }
-
-        // The body is never read, so classify an empty request of the same type.
-        var emptyRequest = operation.Rpc.InputType.Parser.ParseFrom(ByteString.Empty);
-        if (operation.Audit?.Invoke(emptyRequest, null) is not null)
-        {
-            var request = context.Request;
-            var subject = new AuditSubject(
-                $"{request.RouteValues["topic"] ?? request.RouteValues["name"]}",
-                $"{request.Method} {request.Path}"
-            );
-            var member = context.RequestServices.GetRequiredService<OperationHost>().Member;
-            await member.AuditLog.WriteAsync(context.GetCaller(), operation, subject, denial);
-        }
     }
 
     private static string GetTargetName(HttpContext context) =>

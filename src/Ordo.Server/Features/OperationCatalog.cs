@@ -22,6 +22,7 @@ internal static class OperationCatalog
         .. DeclaredBy(typeof(ClusterOperations)),
         .. DeclaredBy(typeof(BackupOperations)),
         .. DeclaredBy(typeof(UserOperations)),
+        .. DeclaredBy(typeof(AuditOperations)),
     ];
 
     private static Dictionary<string, Operation> ByPath { get; } = All.ToDictionary(operation => operation.Path);

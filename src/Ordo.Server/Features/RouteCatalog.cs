@@ -18,6 +18,7 @@ internal static class RouteCatalog
         .. TreeRoutes.All,
         .. ClusterRoutes.All,
         .. UserRoutes.All,
+        .. AuditRoutes.All,
     ];
 
     public static void Map(IEndpointRouteBuilder routes)

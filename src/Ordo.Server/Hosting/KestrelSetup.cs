@@ -41,7 +41,7 @@ internal static class KestrelSetup
             apiPort.Listen(
                 kestrel,
                 new LimitedEndPoint(address, options.SelfMemberEntry.ApiPort, limiters.Clients),
-                certificate?.CreateHandshakeOptions()
+                certificate?.CreateHandshakeOptions(host.SecurityLog)
             );
         }
 
@@ -63,6 +63,7 @@ internal static class KestrelSetup
             ListenToZooKeeperClients(
                 kestrel,
                 new LimitedEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, limiters.Clients),
+                host,
                 certificate
             );
         }
@@ -72,6 +73,7 @@ internal static class KestrelSetup
     private static void ListenToZooKeeperClients(
         KestrelServerOptions kestrel,
         LimitedEndPoint port,
+        MemberHost host,
         ReloadingCertificateProvider? certificate
     )
     {
@@ -81,7 +83,7 @@ internal static class KestrelSetup
         {
             if (certificate is not null)
             {
-                listen.UseHttps(certificate.CreateHandshakeOptions());
+                listen.UseHttps(certificate.CreateHandshakeOptions(host.SecurityLog));
             }
 
             listen.Run(server.ServeAsync);
@@ -108,7 +110,7 @@ internal static class KestrelSetup
         var tlsHandoff = new ConnectionHandoffEndPoint(port);
         kestrel.Listen(tlsHandoff, listen =>
         {
-            listen.UseHttps(certificate.CreateHandshakeOptions(membersOnly: true));
+            listen.UseHttps(certificate.CreateHandshakeOptions(host.SecurityLog, membersOnly: true));
             listen.Run(connection => ServePeerAsync(connection, host));
         });
         kestrel.Listen(port, listen => listen.Run(async connection =>

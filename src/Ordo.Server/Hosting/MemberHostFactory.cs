@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Ordo.Replication;
 using Ordo.Server.Backends;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Metrics;
@@ -14,13 +15,17 @@ internal delegate MemberHost MemberHostOpener(OrdoMemberOptions options, ILogger
 /// <summary>Creates a <see cref="MemberHost"/> from the options of a member.</summary>
 internal static class MemberHostFactory
 {
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>Opens the member's data directory without starting the member.</summary>
     public static MemberHost Open(OrdoMemberOptions options, ILoggerFactory loggerFactory)
     {
         try
         {
             var host = MemberHost.Open(ToHostOptions(options), loggerFactory);
-            new DiskMetrics(options.DataDirectory).RegisterInstruments(host.Metrics.Meter);
+            var disk = new DiskMetrics(options.DataDirectory);
+            disk.RegisterInstruments(host.Metrics.Meter);
+            _ = ReportStatusUntilStoppedAsync(host, disk, options);
             return host;
         }
         catch (MemberStartException failure)
@@ -46,6 +51,17 @@ internal static class MemberHostFactory
         options.LogBackendName == EtcdLogBackendFactory.BackendName
             ? new EtcdBackendProvider(options.EtcdOptions)
             : new RaftBackendProvider();
+
+    /// <summary>Measures outside the event loop, because a query of the file system can block.</summary>
+    private static async Task ReportStatusUntilStoppedAsync(MemberHost host, DiskMetrics disk, OrdoMemberOptions options)
+    {
+        while (await Task.WhenAny(host.StopReasonTask, Task.Delay(StatusInterval, host.Clock)) != host.StopReasonTask)
+        {
+            var backupAt = uint.CreateSaturating(host.Metrics.BackupConfirmedAt);
+            var expiresAt = options.Certificate?.Current.OwnCertificateExpiresAt.ToUnixTimeSeconds() ?? 0;
+            host.ReportStatus(new HostStatus(disk.GetFreeBytes(), backupAt, uint.CreateSaturating(expiresAt)));
+        }
+    }
 
     /// <summary>Converts an entry of the member list. A member without an API port gets an empty API address.</summary>
     private static ConfiguredMember ToConfiguredMember(ClusterFileMember member) =>

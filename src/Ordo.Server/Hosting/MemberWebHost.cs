@@ -194,7 +194,7 @@ internal sealed class MemberWebHost(
         );
         SlowClientGuard.Use(app, options.Clock);
         app.UseRouting();
-        BrowserPolicyMiddleware.Use(app, options);
+        BrowserPolicyMiddleware.Use(app, options, host.SecurityLog);
         ClusterIdMiddleware.Use(app, host);
         CallerMiddleware.Use(app, app.Services.GetRequiredService<Authenticator>());
 

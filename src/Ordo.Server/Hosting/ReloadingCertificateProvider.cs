@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -74,8 +75,22 @@ internal sealed partial class ReloadingCertificateProvider
 
     /// <summary>Creates Kestrel options that use the current certificates for each new connection.</summary>
     /// <param name="membersOnly">Whether only members may connect.</param>
-    public TlsHandshakeCallbackOptions CreateHandshakeOptions(bool membersOnly = false) =>
-        new() { OnConnection = _ => ValueTask.FromResult(Current.CreateTlsServerOptions(requireMember: membersOnly)) };
+    public TlsHandshakeCallbackOptions CreateHandshakeOptions(SecurityLog securityLog, bool membersOnly = false) =>
+        new()
+        {
+            OnConnection = context =>
+            {
+                return ValueTask.FromResult(Current.CreateTlsServerOptions(membersOnly, LogRejection));
+
+                void LogRejection(string subject)
+                {
+                    var address = (context.Connection.RemoteEndPoint as IPEndPoint)?.Address;
+                    var source = new RequestSource(SecurityLog.UnknownUser, "tls", address);
+                    var reason = $"The certificate for '{subject}' is expired, untrusted or for another purpose.";
+                    securityLog.Write(source, "Handshake", OrdoErrorCode.Unauthenticated, reason);
+                }
+            },
+        };
 
     private void Reload(string version)
     {

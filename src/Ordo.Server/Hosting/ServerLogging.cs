@@ -7,7 +7,7 @@ namespace Ordo.Server;
 /// <summary>Configures a standalone member to log single lines to stderr, which keeps stdout free for output.</summary>
 internal static class ServerLogging
 {
-    public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel, TimeProvider clock) =>
+    public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel, string format, TimeProvider clock) =>
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(minLevel);
@@ -32,5 +32,13 @@ internal static class ServerLogging
                 console.LogToStandardErrorThreshold = LogLevel.Trace;
             });
             logging.Services.AddSingleton<ConsoleFormatter>(new LogLineFormatter(clock));
+            if (format == "json")
+            {
+                logging.AddJsonConsole(json =>
+                {
+                    json.UseUtcTimestamp = true;
+                    json.TimestampFormat = "O";
+                });
+            }
         });
 }

@@ -49,7 +49,7 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        using var loggerFactory = ServerLogging.CreateLoggerFactory(options.LogLevel, options.Clock);
+        using var loggerFactory = ServerLogging.CreateLoggerFactory(options.LogLevel, options.LogFormat, options.Clock);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, RequestStop);
         using var interrupt = PosixSignalRegistration.Create(

@@ -18,8 +18,12 @@ internal sealed class DuplexOperation<TRequest, TReply>(Permission permission) :
     public override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
 
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
-    public async Task<OperationError?> ExecuteAsync(IDuplexStream<TRequest, TReply> stream, OperationCall call) =>
-        await call.Caller.AuthorizeAsync(permission, "", isLocalRead: false) ?? await Run(stream, call);
+    public async Task<OperationError?> ExecuteAsync(IDuplexStream<TRequest, TReply> stream, OperationCall call)
+    {
+        var error = await call.Caller.AuthorizeAsync(permission, "", isLocalRead: false) ?? await Run(stream, call);
+        LogOutcome(call, error);
+        return error;
+    }
 }
 
 /// <summary>The transport of a <see cref="DuplexOperation{TRequest, TReply}"/>.</summary>

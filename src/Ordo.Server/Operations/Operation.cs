@@ -26,6 +26,7 @@ internal abstract class Operation(Type requestType)
         NodeService.Descriptor,
         ClusterService.Descriptor,
         UserService.Descriptor,
+        AuditService.Descriptor,
     ];
 
     public MethodDescriptor Rpc { get; } =
@@ -51,11 +52,15 @@ internal abstract class Operation(Type requestType)
     /// </summary>
     public bool HasPriority { get; init; }
 
-    /// <summary>
-    /// Returns what the audit log records about a user's request, or null if the request is not administrative. The
-    /// request may be invalid.
-    /// </summary>
-    public Func<IMessage, AccessUser?, AuditSubject?>? Audit { get; init; }
+    /// <summary>Whether every failure is logged. The admin and backup permissions imply that.</summary>
+    public bool IsAdministrative
+    {
+        get => field || Permission is Permission.Admin or Permission.Backup;
+        init;
+    }
+
+    /// <summary>Whether a success is logged. That is for administration that leaves no audit record.</summary>
+    public bool LogsSuccess { get; init; }
 
     /// <remarks>Protobuf's own lookup by name allocates a string each time.</remarks>
     protected Dictionary<string, FieldDescriptor> RequestFieldsByName =>
@@ -64,11 +69,14 @@ internal abstract class Operation(Type requestType)
     /// <summary>Calls the visitor with the request and reply types of this operation.</summary>
     public abstract void Accept(IOperationVisitor visitor);
 
-    /// <summary>Writes an entry to the audit log if the request is administrative.</summary>
-    protected Task AuditAsync(object request, OperationCall call, OperationError? error) =>
-        Audit?.Invoke((IMessage)request, call.Caller.LastKnownUser) is { } subject
-            ? call.Member.AuditLog.WriteAsync(call.Caller, this, subject, error)
-            : Task.CompletedTask;
+    /// <summary>Writes the outcome of a call to the <see cref="SecurityLog"/>, if it belongs there.</summary>
+    protected void LogOutcome(OperationCall call, OperationError? error)
+    {
+        if (error is null ? LogsSuccess : error.IsDenial || IsAdministrative)
+        {
+            call.Member.SecurityLog.Write(call.Caller.Source, Rpc.Name, error?.Code, error?.Message ?? "");
+        }
+    }
 }
 
 /// <summary>Lets a front end bind operations without knowing their message types.</summary>

@@ -14,6 +14,14 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message)
 
     public ErrorDefinition Definition => ErrorTable.Get(Code);
 
+    /// <summary>Whether the caller lacks valid credentials or a permission.</summary>
+    public bool IsDenial =>
+        Code
+            is OrdoErrorCode.Unauthenticated
+                or OrdoErrorCode.TooManyFailures
+                or OrdoErrorCode.Forbidden
+                or OrdoErrorCode.NodeAccessDenied;
+
     /// <summary>A more specific status than that of the code, such as 413 for an invalid request.</summary>
     public int? HttpStatus { get; init; }
 

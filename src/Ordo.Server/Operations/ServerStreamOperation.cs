@@ -45,7 +45,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
         var target = Target(request);
         if (await CheckRequestAsync(request, call, permission, target) is { } rejection)
         {
-            await AuditAsync(request, call, rejection);
+            LogOutcome(call, rejection);
             yield return rejection;
             yield break;
         }
@@ -71,10 +71,10 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
                 result = denial;
             }
 
-            // Record a stream before its first reply, because the client may never read it to the end.
-            if (isFirstReply)
+            // Log a stream before its first reply, because the client may never read it to the end.
+            if (isFirstReply || result.IsError)
             {
-                await AuditAsync(request, call, result.Error);
+                LogOutcome(call, result.Error);
                 isFirstReply = false;
             }
 

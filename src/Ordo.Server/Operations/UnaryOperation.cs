@@ -7,7 +7,6 @@ internal abstract class UnaryOperation<TRequest, TReply> : Operation<TRequest>
     where TRequest : class
     where TReply : class
 {
-    /// <summary>Runs the operation, and records it in the audit log if it is administrative.</summary>
     public async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
     {
         var result = await ExecuteCoreAsync(request, call);
@@ -16,7 +15,7 @@ internal abstract class UnaryOperation<TRequest, TReply> : Operation<TRequest>
             result = FlowController.BusyError;
         }
 
-        await AuditAsync(request, call, result.Error);
+        LogOutcome(call, result.Error);
         return result;
     }
 

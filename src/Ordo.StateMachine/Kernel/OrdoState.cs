@@ -158,8 +158,22 @@ public sealed class OrdoState : IStateView
     /// <summary>
     /// Applies a change of the cluster configuration. Like a command, the change increments <see cref="Position"/>.
     /// </summary>
-    public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
+    /// <param name="configuration">The payload of the log entry.</param>
+    /// <param name="record">The audit record in that payload, if it has one.</param>
+    /// <param name="events">The list to which the events are appended, or null.</param>
+    public void ApplyClusterConfiguration(
+        ReadOnlySpan<byte> configuration,
+        AuditRecord? record = null,
+        List<StateEvent>? events = null
+    )
     {
+        if (record is not null)
+        {
+            var context = new CommandContext(Position + 1, ClusterTimeMs) { Events = events };
+            _auditor?.Append(record, context with { WallClockMs = record.TimeMs });
+            _quotas.EndCommand();
+        }
+
         _core.SetClusterConfiguration(configuration);
         AdvancePosition(count: 1, ClusterTimeMs, CommandResult.Ok());
     }

@@ -27,7 +27,7 @@ public sealed class RegisterReconciliationTests
     public void Every_kind_of_difference_is_found_in_an_unsorted_file()
     {
         var entries = Enumerable.Range(1, 3000).Select(CreateEntry).ToList();
-        entries[6] = entries[6] with { VoidReason = "jam" };
+        entries[6] = entries[6] with { Kind = NumberKind.Void, VoidReason = "jam" };
         var documents = entries.Where(entry => entry.Id != 1024).Select(entry => entry.Number).Reverse();
 
         var result = Reconcile([.. documents, "2026-07-2047", "2026-07-3001", "2026-07-01"], entries);
@@ -42,6 +42,24 @@ public sealed class RegisterReconciliationTests
             ],
             result.Differences.Select(difference => $"{difference.Number}: {difference.Description}")
         );
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0, "2026-01-1", "2026-02-3", "2026-03-5000000000")]
+    [InlineData(1, "2026-01-2")]
+    [InlineData(1, "2026-01-4", "2026-01-4")]
+    [InlineData(2, "2026-07-5000000001", "2027-07-3")]
+    public void Skipped_number_may_have_one_document_unless_it_is_void(int differences, params string[] documents)
+    {
+        RegisterEntry[] entries =
+        [
+            CreateEntry(1) with { Kind = NumberKind.Skipped, Date = null },
+            CreateEntry(2) with { Kind = NumberKind.Void, Date = null },
+            CreateEntry(3) with { Kind = NumberKind.Skipped, Date = null, LastId = 5_000_000_000 },
+        ];
+
+        Assert.Equal(differences, Reconcile(documents, entries).DifferenceCount);
     }
 
     [Fact]
@@ -60,6 +78,7 @@ public sealed class RegisterReconciliationTests
             Number = $"2026-07-{id}",
             Period = "2026",
             Id = id,
+            Kind = NumberKind.Issued,
             Date = new DateOnly(2026, 7, 15),
         };
 

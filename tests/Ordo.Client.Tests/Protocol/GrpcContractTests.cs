@@ -21,6 +21,7 @@ public sealed class GrpcContractTests
                 "ExpireSequenceKeys",
                 "GetIdempotencyKey",
                 "AdvanceSequence",
+                "PreviewAdvance",
                 "ResumeSequence",
                 "ResumeNewNames",
             ],

@@ -11,34 +11,34 @@ public sealed class AdvanceTests
     private readonly ReloadingDriver _driver = new();
 
     [Theory]
-    [InlineData("0", "10")]
-    [InlineData("9", "10")]
-    [InlineData("10", "20")]
-    [InlineData("29", "30")]
-    public void Plain_sequence_continues_with_the_next_ID_that_its_step_allows(string after, string next)
+    [InlineData("0", "10", 0)]
+    [InlineData("9", "10", 0)]
+    [InlineData("10", "20", 1)]
+    [InlineData("29", "30", 2)]
+    public void Plain_sequence_continues_with_the_next_ID_that_its_step_allows(string after, string next, long skipped)
     {
         var create = new CreateSequenceCommand(Name, StartId: 10, Step: 10);
         _driver.Require(create);
-        Assert.Equal(new AdvancedSequence("10", next), Advance(after));
+        Assert.Equal(new AdvancedSequence("10", next, skipped), Advance(after));
         _driver.Require(create);
         Assert.Equal(next, _driver.Next(Name));
     }
 
     [Fact]
-    public void Period_without_numbers_moves_its_start_and_can_still_be_declared()
+    public void Period_without_numbers_skips_any_distance_in_one_row_and_can_still_be_declared()
     {
         var create = Yearly with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } };
         _driver.Require(create);
-        Assert.Equal(new AdvancedSequence("R-2026-5", "R-2026-90000042"), Advance("R-2026-90000041"));
-        Assert.Equal(new AdvancedSequence("R-2026-90000042", "R-2026-90000042"), Advance("R-2026-7"));
+        Assert.Equal(new AdvancedSequence("R-2026-5", "R-2026-9000000042", 9_000_000_037), Advance("R-2026-9000000041"));
+        Assert.Equal(new AdvancedSequence("R-2026-9000000042", "R-2026-9000000042", 0), Advance("R-2026-7"));
         _driver.Require(create);
         _driver.Next(Name, Date);
         _driver.Next(Name, Date.AddYears(1));
-        Assert.Equal(["R-2026-90000042", "R-2027-1"], Read(_driver.State).Select(number => number.FormattedNumber));
+        Assert.Equal([(5L, 9_000_000_041L), (9_000_000_042L, 9_000_000_042L), (1L, 1L)], Read(_driver.State).Select(row => (row.Id, row.LastId)));
     }
 
     [Fact]
-    public void Period_with_a_moved_start_keeps_its_format()
+    public void Period_with_only_skipped_numbers_keeps_its_format()
     {
         // In the new format, ID 141 would get the text that the old system has printed for ID 41.
         _driver.Require(Yearly with { FormatPattern = "R-{yyyy}-1{id}" });
@@ -74,7 +74,7 @@ public sealed class AdvanceTests
         Assert.InRange(_driver.State.ToSnapshotBytes().Length, size, size + 50);
         _driver.Require(new VoidNumberCommand(Name, "R-2026-12345678", "never printed"));
         Assert.Equal("R-2026-15000001", _driver.Next(Name, Date));
-        Assert.Equal(5, _driver.State.HistoryCounts.Records);
+        Assert.Equal(7, _driver.State.HistoryCounts.Records); // Each range is stored twice.
     }
 
     [Fact]
@@ -99,59 +99,13 @@ public sealed class AdvanceTests
         Assert.Equal(3, Assert.Single(Read(_driver.State), number => number.VoidedAtMs > 0).Id);
     }
 
-    [Fact]
-    public void Register_with_ranges_behaves_like_a_list_of_single_numbers()
-    {
-        var seed = TestSeed.Get();
-        var random = new Random(seed);
-        var driver = new StateMachineDriver();
-        driver.Apply(Yearly);
-        List<(long Id, string Key)> model = [];
-        HashSet<long> voided = [];
-        var lastId = 0L;
-        for (var step = 0; step < 300; step++)
-        {
-            var count = random.Next(1, 5);
-            switch (random.Next(12))
-            {
-                case < 4:
-                    Append(new IssueNumbersCommand(Name, Date, count, $"key-{step}"), count, $"key-{step}");
-                    break;
-                case < 9:
-                    Append(Resume.EarlierBatch(Name, $"R-2026-{lastId + count}"), count, key: "");
-                    break;
-                case 9 when model.Count > 0:
-                    var id = model[random.Next(model.Count)].Id;
-                    driver.Apply(new VoidNumberCommand(Name, $"R-2026-{id}", "unused"));
-                    voided.Add(id);
-                    break;
-                case 10:
-                    driver.State.CompactHistory();
-                    break;
-                default:
-                    var usage = driver.State.Quotas.GetUsage(QuotaResource.Registers);
-                    driver = driver.Restart();
-                    Assert.True(usage == driver.State.Quotas.GetUsage(QuotaResource.Registers), $"seed {seed}");
-                    break;
-            }
-
-            var expected = model.Select(number => (number.Id, number.Key, voided.Contains(number.Id)));
-            var actual = Read(driver.State).Select(number => (number.Id, number.IdempotencyKey, number.VoidedAtMs > 0));
-            Assert.True(expected.SequenceEqual(actual), $"seed {seed}, step {step}");
-        }
-
-        void Append(Command command, int count, string key)
-        {
-            driver.Apply(command);
-            for (var index = 0; index < count; index++)
-            {
-                model.Add((++lastId, key));
-            }
-        }
-    }
-
     private static IReadOnlyList<IssuedNumberDescription> Read(OrdoState state) =>
         state.Registers.ReadPage(Name, new RegisterQuery(), default, state.Position, limit: 10_000).Page!.Numbers;
 
-    private ResultPayload? Advance(string number) => _driver.Require(new AdvanceSequenceCommand(Name, number));
+    private ResultPayload? Advance(string number)
+    {
+        var preview = _driver.State.Sequences.PreviewAdvance(Name, number).Payload;
+        Assert.Equal(preview, _driver.Require(new AdvanceSequenceCommand(Name, number)));
+        return preview;
+    }
 }

@@ -135,7 +135,7 @@ internal static class CommandGenerators
             14 => random.Next(4) switch
             {
                 0 => new ResumeNewNamesCommand(),
-                1 => new AdvanceSequenceCommand(NextName(random), NextIdempotencyKey(random)),
+                1 => new AdvanceSequenceCommand(NextName(random), NextIdempotencyKey(random), random.NextBool(0.5) ? "" : "Übernahme"),
                 2 => Resume.Unused(NextName(random)),
                 _ => Resume.Omitted(NextName(random), random.NextBool(0.5) ? null : NextPositiveInt64(random) - 1),
             },
@@ -170,7 +170,8 @@ internal static class CommandGenerators
                 PeriodRule.MinDocumentDate.AddDays(random.Next(36_000)),
                 1 + random.Next(RegisterCommand.MaxNumbersPerCommand),
                 random.NextBool(0.5) ? NextIdempotencyKey(random) : null,
-                random.NextBool(0.5) ? "" : $"B-{random.Next(100)}"
+                random.NextBool(0.5) ? "" : $"B-{random.Next(100)}",
+                random.NextBool(0.5) ? null : "Auftrag № 7"
             ),
             19 when random.NextBool(0.5) => new VoidNumberCommand(
                 NextName(random),

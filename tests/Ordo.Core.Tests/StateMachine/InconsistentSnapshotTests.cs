@@ -16,7 +16,7 @@ public sealed class InconsistentSnapshotTests
     private static readonly NumberFormatRow Format = new(default, "{yyyy}-{id}", OwnerUserId: 0);
     private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
     private static readonly PeriodRow Unused = new(new PeriodKey(Day, Series: ""), StartId: 1, OwnerUserId: 0);
-    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, LastNumberDate = Day };
+    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, FirstNumberDate = Day, LastNumberDate = Day };
     private static readonly SeriesRow Series = new(Index: 1, "X", OwnerUserId: 0);
     private static readonly PeriodRow InSeries = Used with { Key = new PeriodKey(Day, Series.Name) };
     private static readonly SequenceState Active = SequenceState.Create("a", 1, 1, IdempotencyKeyRules.MinRetentionMs);
@@ -45,7 +45,8 @@ public sealed class InconsistentSnapshotTests
         ["key expiry out of range"] = Registers(Yearly, Format, Used with { KeysExpireAtMs = long.MaxValue }),
         ["budget out of range"] = Budget(MemoryBudget.MaxBytes + 1),
         ["numbers without a series"] = Registers(Yearly, SeriesFormat, Used),
-        ["start was lowered"] = Registers(Yearly, Format, Used with { DeclaredStartId = 2 }),
+        ["first number without a date"] = Registers(Yearly, Format, Used with { FirstNumberDate = default }),
+        ["more skipped than numbers"] = Registers(Yearly, Format, Used with { SkippedCount = 2 }),
         ["sequence is suspended, but new names are not"] = [Section("sequences"), Suspended],
         ["number outside its period"] = Registers(Yearly, Format, Used with { LastNumberDate = Day.AddYears(1) }),
         ["more voids than numbers"] = Registers(Yearly, Format, Used with { VoidedCount = 2 }),
@@ -56,6 +57,7 @@ public sealed class InconsistentSnapshotTests
             Used with
             {
                 Key = new(new(2100, 1, 1), ""),
+                FirstNumberDate = new(2100, 1, 1),
                 LastNumberDate = new(2100, 1, 1),
             }
         ),

@@ -9,7 +9,7 @@ public sealed class LeaseConnectionTests
 
     /// <summary>The ID of the lease, which is also the ID of its first connection.</summary>
     private readonly ulong _lease;
-    private StateMachineDriver _driver = new();
+    private StateMachineDriver _driver = new(new OrdoState());
 
     public LeaseConnectionTests()
     {
@@ -28,6 +28,26 @@ public sealed class LeaseConnectionTests
 
         Assert.Equal(CommandStatus.StaleConnection, _driver.Apply(grant).Status);
         Assert.NotNull((grant with { LeaseId = _lease + 100 }).Validate());
+    }
+
+    [Fact]
+    public void A_write_whose_audit_record_does_not_fit_keeps_its_place_in_the_connection()
+    {
+        var user = _driver.CreateOrUpdateUserWithPermission("app", Permission.Write);
+        _driver.SetDiskBudget(0);
+        _driver.SenderPrincipal = user.TokenPrincipal;
+        var lease = _driver.GrantLease(PasswordHash);
+        var setAcl = new SetNodeAcl("/", [new AclEntry(NodePermissions.Read, AclEntry.WorldScheme, "anyone")]);
+
+        Assert.Equal(CommandStatus.QuotaExceeded, Write(setAcl, number: 1));
+        Assert.Equal(CommandStatus.StaleConnection, Write(setAcl, number: 3));
+        Assert.Equal(CommandStatus.Ok, Write(new CreateNode("/a", null), number: 2));
+
+        CommandStatus Write(TreeOperation operation, ulong number)
+        {
+            var write = new ConnectionWrite(lease, number);
+            return _driver.Apply(new UpdateTreeCommand([operation], AclIdentity.Anyone, lease, write)).Status;
+        }
     }
 
     [Fact]

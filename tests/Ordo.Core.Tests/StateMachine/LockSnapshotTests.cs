@@ -110,7 +110,7 @@ public sealed class LockSnapshotTests
         var seed = TestSeed.Get();
         var random = new SeededRandom((ulong)seed);
         var limits = new StateLimits { MaxLeases = 8 };
-        var original = new StateMachineDriver(limits);
+        var original = new StateMachineDriver(new OrdoState(limits));
         original.SenderPrincipal = original
             .CreateOrUpdateUserWithPermission("root", Permission.Admin, quotaPercent: 100)
             .TokenPrincipal;

@@ -11,7 +11,7 @@ public sealed class ModuleTests
 {
     private static readonly IncrementCounterCommand Increment = new();
 
-    private readonly StateMachineDriver _driver = new(new OrdoState(CounterModule.Modules));
+    private readonly StateMachineDriver _driver = new(new OrdoState(CounterModule.Modules.WithoutAuditLog()));
 
     [Fact]
     public void Command_requires_its_feature_level_and_can_be_retried_with_the_same_number()

@@ -34,6 +34,7 @@ public sealed class ReferenceStateModelTests
             QuotaResource.Locks,
             QuotaResource.Tree,
             QuotaResource.Keys,
+            QuotaResource.Audit,
         ];
         Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
@@ -61,7 +62,7 @@ public sealed class ReferenceStateModelTests
         HashSet<(ApplyOutcome Outcome, CommandResult Result)> seen
     )
     {
-        var state = new OrdoState(CounterModule.Modules, RandomCommandWorkload.SmallStateLimits);
+        var state = new OrdoState(CounterModule.Modules.WithoutAuditLog(), RandomCommandWorkload.SmallStateLimits);
         var model = new ReferenceStateModel(RandomCommandWorkload.SmallStateLimits);
         for (var step = 0; step < CommandsPerSeed; step++)
         {

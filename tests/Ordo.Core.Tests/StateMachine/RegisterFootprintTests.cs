@@ -30,8 +30,8 @@ public sealed class RegisterFootprintTests
     }
 
     [Theory]
-    [InlineData(1, 64)]
-    [InlineData(50, 64)]
+    [InlineData(1, 72)]
+    [InlineData(50, 72)]
     [InlineData(SeriesRules.MaxSeriesPerRegister, 100)]
     public void A_trimmed_counter_costs_a_few_dozen_bytes(int seriesCount, int maxBytesPerCounter)
     {

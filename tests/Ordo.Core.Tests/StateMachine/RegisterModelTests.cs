@@ -380,8 +380,7 @@ public sealed class RegisterModelTests
                 .ToList();
             Assert.Equal(
                 retained.Select(n => (n.Text, n.IsInRange ? null : (DateOnly?)n.Date, n.Key ?? "", n.VoidReason)),
-                RegisterTests
-                    .ReadAllNumbers(State, RegisterName)
+                ReadSingleNumbers(new RegisterQuery())
                     .Select(n => (n.FormattedNumber, n.DocumentDate, n.IdempotencyKey, n.VoidReason))
             );
 
@@ -389,7 +388,7 @@ public sealed class RegisterModelTests
             var selected = retained.Where(n => (n.VoidReason is not null) == query.IsVoid).Select(n => n.Text);
             Assert.Equal(
                 query.IsDescending ? selected.Reverse() : selected,
-                RegisterTests.ReadAllNumbers(State, RegisterName, query).Select(n => n.FormattedNumber)
+                ReadSingleNumbers(query).Select(n => n.FormattedNumber)
             );
 
             var description = State.Registers.DescribeRegister(RegisterName)!;
@@ -401,6 +400,19 @@ public sealed class RegisterModelTests
                 Assert.Equal(numbers.Count(n => n.VoidReason is not null), period.VoidedCount);
             }
         }
+
+        /// <summary>Reads the register, and expands each range into its numbers.</summary>
+        private IEnumerable<IssuedNumberDescription> ReadSingleNumbers(RegisterQuery query) =>
+            RegisterTests
+                .ReadAllNumbers(State, RegisterName, query)
+                .SelectMany(row =>
+                {
+                    var prefix = row.FormattedNumber[..^$"{row.Id:000}".Length];
+                    var numbers = Enumerable
+                        .Sequence(row.Id, row.LastId, 1L)
+                        .Select(id => row with { FormattedNumber = $"{prefix}{id:000}" });
+                    return query.IsDescending ? numbers.Reverse() : numbers;
+                });
 
         /// <summary>Prefers recent numbers, so that voids often reset a date.</summary>
         private Number? PickNumber()

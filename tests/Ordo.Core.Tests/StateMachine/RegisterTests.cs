@@ -37,6 +37,22 @@ public sealed class RegisterTests
         Assert.Equal(CommandStatus.IdempotencyKeyReused, IssueNumbers(NewYearsEve, key: "order-1", count: 2).Status);
     }
 
+    [Theory]
+    [InlineData("order 1", "order 1", CommandStatus.Ok)]
+    [InlineData("order 1", null, CommandStatus.Ok)]
+    [InlineData(null, "order 1", CommandStatus.Ok)]
+    [InlineData("order 1", "order 2", CommandStatus.IdempotencyKeyReused)]
+    public void Retry_cannot_change_the_reference(string? first, string? second, CommandStatus status)
+    {
+        var request = new IssueNumbersCommand("invoices", NewYearsEve, IdempotencyKey: "k", Reference: first);
+        var retry = request with { Reference = second };
+        _driver.Apply(request);
+
+        var isStored = _driver.State.TryFindStoredResult(null, retry, Principal.System, out _);
+        Assert.Equal((status, status == CommandStatus.Ok), (_driver.Apply(retry).Status, isStored));
+        Assert.Equal(first ?? "", Assert.Single(ReadInvoiceNumbers()).Reference);
+    }
+
     [Fact]
     public void Chronological_numbers_are_never_dated_before_their_predecessor()
     {
@@ -312,12 +328,13 @@ public sealed class RegisterTests
     internal static List<IssuedNumberDescription> ReadAllNumbers(
         OrdoState state,
         string name,
-        RegisterQuery? query = null
+        RegisterQuery? query = null,
+        int limit = 7
     )
     {
         var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
         while (
-            state.Registers.ReadPage(name, query ?? new RegisterQuery(), cursor, state.Position, limit: 7).Page
+            state.Registers.ReadPage(name, query ?? new RegisterQuery(), cursor, state.Position, limit).Page
                 is { } page
         )
         {

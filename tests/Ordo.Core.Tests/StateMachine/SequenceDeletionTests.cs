@@ -56,6 +56,8 @@ public sealed class SequenceDeletionTests
         Require(new DeleteSequenceCommand("a"));
         Require(CreateInvoices);
         Require(new AdvanceSequenceCommand("a", "INV-7"));
+        Require(new DeleteSequenceCommand("a"), CommandStatus.RegisterNotEmpty);
+        _driver.CloseAndTrim("a", "all");
         Require(new DeleteSequenceCommand("a"));
 
         AssertIsDeleted(CreateInvoices with { StartId = 100 }, nextId: null);

@@ -15,10 +15,10 @@ internal sealed class StateMachineDriver(OrdoState state)
     private ulong _lastCommandNumber = state.GetLastAppliedCommandId(new MemberId(1)).Number;
 
     public StateMachineDriver()
-        : this(new OrdoState()) { }
+        : this(new OrdoState(TestModules.Unaudited)) { }
 
     public StateMachineDriver(StateLimits limits)
-        : this(new OrdoState(limits)) { }
+        : this(new OrdoState(TestModules.Unaudited, limits)) { }
 
     public OrdoState State { get; } = state;
 
@@ -132,13 +132,26 @@ internal sealed class StateMachineDriver(OrdoState state)
     public SequenceState GetSequence(string name = "a") => State.Sequences.TryGet(name, out var info) ? info : default;
 }
 
+/// <summary>Keeps the audit log out of the tests that count the usage, history or events of other modules.</summary>
+internal static class TestModules
+{
+    public static ModuleSet Unaudited { get; } = OrdoModules.Default.WithoutAuditLog();
+
+    public static ModuleSet WithoutAuditLog(this ModuleSet modules) =>
+        new ModuleSet(
+            modules.MaxFeatureLevel,
+            services => [.. modules.CreateModules(services).Where(module => module is not AuditModule)]
+        ).WithLimits(modules.Limits);
+}
+
 /// <summary>Converts states to and from snapshots that are held in a single byte array.</summary>
 internal static class SnapshotHelpers
 {
     /// <summary>Loads a new state from a snapshot, and attaches a copy of the history as its store.</summary>
     public static OrdoState Reload(this OrdoState state, StateLimits? limits = null)
     {
-        var loaded = LoadStateFromSnapshot(state.ToSnapshotBytes(), limits ?? StateLimits.Default);
+        var modules = limits is null ? state.Modules : state.Modules.WithLimits(limits);
+        var loaded = LoadStateFromSnapshot(state.ToSnapshotBytes(), modules);
         loaded.History.AttachStore(state.CopyHistory((_, _) => true));
         return loaded;
     }
@@ -189,7 +202,7 @@ internal static class SnapshotHelpers
 
     public static OrdoState LoadStateFromSnapshot(byte[] snapshot, ModuleSet? modules = null)
     {
-        var loader = new StateSnapshotLoader(modules);
+        var loader = new StateSnapshotLoader(modules ?? TestModules.Unaudited);
         loader.LoadChunk(snapshot);
         return loader.Complete();
     }

@@ -395,7 +395,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("13" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("14" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     /// <summary>Returns the value size and the hash of a bucket that has only the key "k".</summary>
@@ -450,7 +450,7 @@ public sealed class StateSnapshotTests
     private static OrdoState CreatePopulatedState(ulong seed)
     {
         var workload = new RandomCommandWorkload(seed);
-        var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+        var state = new OrdoState(TestModules.Unaudited, RandomCommandWorkload.SmallStateLimits);
         while (
             state.Position < 200
             || Math.Min(

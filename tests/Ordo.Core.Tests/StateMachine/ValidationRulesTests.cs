@@ -33,6 +33,7 @@ public sealed class ValidationRulesTests
             Resume.After("a", tooMany),
             Resume.Omitted("a", skip: -1),
             new AdvanceSequenceCommand("a", ""),
+            new AdvanceSequenceCommand("a", "1", "two\nlines"),
         ];
 
         Assert.All(commands, command => Assert.NotNull(command.Validate()));

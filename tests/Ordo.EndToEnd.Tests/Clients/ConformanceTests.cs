@@ -37,24 +37,26 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         await ExpectAsync("range NAME 3", "9223372036854775803 9223372036854775807 2");
         await ExpectAsync("id NAME", "rejected exhausted");
 
-        // The register needs two pages.
+        // The register needs two pages, and the first one ends with a skipped range.
         await ForEachAsync(async driver =>
         {
             await member.CallAsync(HttpMethod.Put, $"sequences/{driver.Name}.inv?format=R/{{id}}");
             await member.CallAsync(
                 HttpMethod.Post,
-                $"sequences/{driver.Name}.inv/next?date=2026-12-30&count=1000&idempotencyKey=a"
+                $"sequences/{driver.Name}.inv/next?date=2026-12-30&count=999&idempotencyKey=a"
             );
+            await member.CallAsync(HttpMethod.Post, $"sequences/{driver.Name}.inv/advance?afterNumber=R/2000");
         });
-        await ExpectAsync("number NAME.inv 2026-12-31", "R/1001 1001 2026-12-31");
-        await ExpectAsync("void NAME.inv R/1001 jam");
-        await ExpectAsync("void NAME.inv R/1001 jam", "rejected number-voided");
+        await ExpectAsync("number NAME.inv 2026-12-31 a&b+%", "R/2001 2001 2026-12-31");
+        await ExpectAsync("register NAME.inv a&b+%", "issued:a&b+%");
+        await ExpectAsync("void NAME.inv R/2001 jam");
+        await ExpectAsync("void NAME.inv R/2001 jam", "rejected number-voided");
         await ExpectAsync(
             "register NAME.inv",
-            $"{string.Join(' ', Enumerable.Range(1, 1000).Select(id => $"R/{id}"))} jam"
+            $"{string.Join(' ', Enumerable.Range(1, 999).Select(id => $"issued:R/{id}"))} skipped:2000 void:jam"
         );
 
-        await ExpectAsync("numbers NAME.inv 2026-12-31 2", "R/1002:1002 R/1003:1003");
+        await ExpectAsync("numbers NAME.inv 2026-12-31 2", "R/2002:2002 R/2003:2003");
         await ExpectAsync("existing-id NAME.missing", "rejected sequence-not-found");
 
         await ExpectAsync("existing-publish NAME", "rejected topic-not-found");
@@ -112,8 +114,8 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
             await DropAsync("id NAME a", "id NAME b", "4", $"sequences/{driver.Name}", "\"lastId\":4");
             await DropAsync("publish NAME 01", "publish NAME 02", "2", $"topics/{driver.Name}", "\"lastOffset\":2");
             await DropAsync(
-                "number NAME.inv 2026-12-30",
-                "number NAME.inv 2026-12-31",
+                "number NAME.inv 2026-12-30 order",
+                "number NAME.inv 2026-12-31 order",
                 "R2 2 2026-12-31",
                 register,
                 "R2"

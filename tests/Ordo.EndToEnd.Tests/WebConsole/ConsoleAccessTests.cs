@@ -48,6 +48,38 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
+    public async Task Accountant_finds_out_who_skipped_a_number_and_prints_the_report()
+    {
+        await CallAsync("PUT sequences/invoices", """{"format":"{yyyy}/{id}","period":"year"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01");
+        await using var admin = await OpenAsync("users");
+        await CreateUserAsync(admin, ("Name", "boss"));
+        var token = await CreateUserAsync(admin, ("Name", "accountant"), ("Read", "*"));
+        await admin.GoToAsync("sequences/invoices");
+        await admin.Button("Advance").ClickAsync();
+        await admin.SubmitAsync(("Continue after", "2026/1000000"), ("Reason", "Used by the old system"));
+        await admin.SubmitAsync(("confirm", "invoices"));
+        await admin.ShowsAsync("boss advance");
+
+        await using var console = await OpenAsync("");
+        await console.SignInAsync(token);
+        await console.Link("Open register of invoices").ClickAsync();
+        await console.ShowsAsync("Register of invoices");
+        await console.SearchAsync("4711");
+        await console.ListsAsync("2026/4711");
+        await console.ShowsAsync("by boss: Used by the old system");
+
+        await console.Link("Periods and history").ClickAsync();
+        await console.Link("Report for 2026").ClickAsync();
+        await console.ShowsAsync("2026/1 2026/1000000 1 0 999,999 0");
+        await console.AssertAccessibleAsync();
+        await console.Page.EmulateMediaAsync(new() { Media = Media.Print });
+        await Expect(console.Header).ToBeHiddenAsync();
+        await console.ShowsAsync("2026/2 to 2026/1000000 skipped");
+        await console.ShowsAsync("boss advance");
+    }
+
+    [Fact]
     public async Task Each_user_is_offered_only_what_the_permissions_allow()
     {
         foreach (var name in new[] { "a.one", "secret", "shop.one" })
@@ -93,6 +125,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await shop.GoToAsync("topics");
         await shop.ListsAsync("a.one", "shop.one");
         await shop.RunAsync("Publish", ("Topic name", "shop.two"));
+        await admin.Rows.Filter(new() { HasText = "shop" }).Locator("summary").ClickAsync();
         await admin.ShowsAsync("topics 1 of 1,000");
         await admin.AssertAccessibleAsync();
         await admin.RunAsync("Delete shop", ("confirm", "shop"));

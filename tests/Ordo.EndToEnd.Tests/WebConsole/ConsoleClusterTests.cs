@@ -87,6 +87,11 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
         var backup = await console.DownloadAsync("Download backup");
         var contents = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "backup", "verify", backup);
         Assert.Contains("  tickets: last 1", contents.AssertSuccess());
+
+        await console.ShowsAsync("none since the members started");
+        await cluster.GetMemberClient(other).SendAsync(HttpMethod.Post, "v1/cluster/backup/confirm");
+        await console.ShowsAsync(" ago");
+        await Expect(console.Rows).ToContainTextAsync(["iB", "iB", "iB"]);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         var longName = new string('x', 200);
         await console.GoToAsync("sequences");
         await console.RunAsync("Create sequence", ("Name", longName));
-        await console.RunAsync("Advance", ("Continue after", "9007199254740992"), ("confirm", longName));
+        await AdvanceAsync(console, longName, "9007199254740992", "9,007,199,254,740,992 numbers");
         Assert.Equal(9007199254740993, (await CallAsync($"POST sequences/{longName}/next")).FirstIssuedId);
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => CallAsync($"POST sequences/a{i}/next")));
         await console.GoToAsync("sequences");
@@ -67,10 +67,10 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("invoices suspended");
         await console.Link("invoices").ClickAsync();
 
-        await console.RunAsync("Advance", ("Continue after", "R-2026-41"), ("confirm", "invoices"));
+        await AdvanceAsync(console, "invoices", "R-2026-41", "40 numbers, starting with R-2026-2");
         await console.ShowsAsync("2026 suspended R-2026-41");
         await console.AssertAccessibleAsync();
-        await console.RunAsync("Advance", ("Continue after", "R-2026-5"), ("confirm", "invoices"));
+        await console.RunAsync("Advance", ("Continue after", "R-2026-5"), ("Reason", "Import"));
         await Expect(console.Page.GetByText("Nothing changed. The next number is R-2026-42.")).ToBeVisibleAsync();
 
         (await Cluster.GetMemberClient(1).ResumeAsync(["invoices,R-2026-41"], "--all")).AssertSuccess();
@@ -139,12 +139,12 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ListsAsync("2026/3");
 
         await console.RunAsync("Void 2026/3", ("Reason", Html), ("confirm", "2026/3"));
-        await console.ShowsAsync($"void {Html}");
+        await console.ShowsAsync(Html);
         await console.SearchAsync("");
         await console.Main.GetByLabel("Period").SelectOptionAsync("2026");
         await console.ListsAsync("2026/4", "2026/3", "2026/2", "2026/1");
         await console.AssertAccessibleAsync();
-        await console.Main.GetByLabel("Status").SelectOptionAsync("true");
+        await console.Main.GetByLabel("Status").SelectOptionAsync("void");
         await console.ListsAsync("2026/3");
         var exported = File.ReadAllLines(await console.DownloadAsync("Export CSV"));
         Assert.Equal(["number", "2026/3"], exported.Select(line => line.Split(',')[0]));
@@ -164,6 +164,33 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
                 "2026/9",
                 "never issued",
             ]);
+    }
+
+    [Fact]
+    public async Task Skipped_range_is_one_row_and_needs_no_documents_and_its_history_survives_a_purge()
+    {
+        await CallAsync("PUT sequences/invoices", """{"format":"{yyyy}/{id}","period":"year"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01", """{"reference":"order-7"}""");
+        await CallAsync("POST sequences/invoices/advance", """{"afterNumber":"2026/99","reason":"Import"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-06-01");
+        await using var console = await OpenAsync("sequences/invoices/register");
+        await console.ListsAsync("2026/100", "2026/2 to 2026/99", "2026/1");
+        await console.Main.GetByLabel("From date").FillAsync("2026-05-02");
+        await console.ListsAsync("2026/100", "2026/2 to 2026/99");
+        await console.Main.GetByLabel("Status").SelectOptionAsync("exceptions");
+        await console.ListsAsync("2026/2 to 2026/99");
+        await console.GoToAsync("sequences/invoices/register?reference=order-7");
+        await console.ListsAsync("2026/1");
+        await CheckAgainstListAsync(console, "2026/1\n2026/50\n2026/100\n2026/101"u8.ToArray());
+        await Expect(console.Dialog.Locator("td:first-child")).ToHaveTextAsync("2026/101");
+        await console.Button("Close").ClickAsync();
+
+        await CallAsync("POST sequences/invoices/periods/2026/close");
+        await CallAsync("DELETE sequences/invoices?purge=true");
+        await console.GoToAsync("sequences?search=invoices");
+        await console.Link("Show the history of the name invoices").ClickAsync();
+        await console.ShowsAsync("purge last: 2026/100");
+        await console.ShowsAsync("reason: Import");
     }
 
     [Fact]
@@ -196,10 +223,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.RunAsync("Move mailer", ("Next offset", "2"), ("confirm", "mailer"));
         await console.ShowsAsync("mailer behind 2 23");
         await console.RunAsync("Skip message 3", ("confirm", "orders"));
-        await Cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
-            line.Contains("SkipMessage outcome=ok", StringComparison.Ordinal)
-            && line.Contains("""\"offset\":3""", StringComparison.Ordinal)
-        );
+        var audit = (await CallAsync("GET audit?actionPrefix=topic.skip")).BodyJson;
+        Assert.Equal("3", audit.GetProperty("records")[0].GetProperty("details").GetProperty("offset").GetString());
         await console.Page.ReloadAsync();
         await console.ShowsAsync("skipped");
         await console.RunAsync("Go to offset", ("Offset", "2"));
@@ -365,6 +390,15 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         var messages = Enumerable.Repeat(new { data = "order" }, count);
         await CallAsync("POST topics/orders/publish", JsonSerializer.Serialize(new { messages }));
+    }
+
+    private static async Task AdvanceAsync(ConsolePage console, string name, string after, string expectedPreview)
+    {
+        await console.Button("Advance").ClickAsync();
+        await console.SubmitAsync(("Continue after", after), ("Reason", "Import"));
+        await Expect(console.Dialog).ToContainTextAsync(expectedPreview);
+        await console.SubmitAsync(("confirm", name));
+        await Expect(console.Dialog).ToBeHiddenAsync();
     }
 
     private static async Task CheckAgainstListAsync(ConsolePage console, byte[] list)

@@ -63,9 +63,9 @@ public sealed class EndpointAuthorizationTests
                     ),
                     new[] { HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests }
                 );
-                if (endpoint.RoutePattern.GetParameter("path") is not null)
+                if (endpoint.RoutePattern.GetParameter("path") is not null || path == "v1/audit")
                 {
-                    // A route of the tree admits any user, but then authorizes the node's path.
+                    // These routes admit any user, but then authorize the node's path or the selected records.
                     Assert.Equal(
                         HttpStatusCode.Forbidden,
                         await SendHttpAndGetStatusAsync(
@@ -175,7 +175,7 @@ public sealed class EndpointAuthorizationTests
         );
 
         Assert.Equal(
-            permittedMethods.Order(),
+            permittedMethods.Append(AuditOperations.List.Rpc.Name).Order(),
             OperationCatalog
                 .All.Where(operation => operation.Permission == StateMachine.Permission.None)
                 .Select(operation => operation.Rpc.Name)

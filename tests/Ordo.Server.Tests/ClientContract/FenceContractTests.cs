@@ -77,7 +77,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.CreateAsync(Format, Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(1) }, Cancellation));
-        await AssertStaleAsync(fenced.AdvanceAsync(41, Cancellation));
+        await AssertStaleAsync(fenced.AdvanceAsync(41, cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { Format = Format.Format }, Cancellation));
         await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));
@@ -152,7 +152,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         async Task<(IdRange Ids, DocumentNumber Number, OffsetRange Offsets)> WriteAllAsync() =>
             (
                 await sequence.NextRangeAsync(3, "key", Cancellation),
-                (await register.NextNumbersAsync(Date, 2, "key", Cancellation))[1],
+                (await register.NextNumbersAsync(Date, 2, "key", cancellationToken: Cancellation))[1],
                 await topic.PublishAsync(messages, "key", expectedOffset: 1, Cancellation)
             );
     }

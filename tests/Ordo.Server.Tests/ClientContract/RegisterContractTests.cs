@@ -72,6 +72,33 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Entries_explain_each_number_and_continue_after_a_range(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var invoices = await CreateFormattedSequenceAsync(transport, "explained");
+        await invoices.NextNumberAsync(LastDayOfYear, reference: "Order 1", cancellationToken: token);
+        Assert.Equal(64, (await invoices.AdvanceAsync("INV-2026-01300", "Paper forms", token)).SkippedCount);
+        await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
+
+        var issued = await FindAsync(new RegisterFilter { Reference = "Order 1" });
+        Assert.True(issued is { Kind: NumberKind.Issued, Id: 1236, LastId: null, Reference: "Order 1", Reason: null });
+        var range = await FindAsync(new RegisterFilter { OnlyExceptions = true });
+        Assert.True(range is { Kind: NumberKind.Skipped, Id: 1237, LastId: 1300, Date: null, Reason: "Paper forms" });
+
+        var page = await invoices
+            .ListEntryPagesAsync(new RegisterFilter { Limit = 2 }, cancellationToken: token)
+            .LastAsync(token);
+        Assert.Equal(1301, (await FindAsync(new RegisterFilter { After = page.NextAfter })).Id);
+
+        var period = Assert.Single((await invoices.GetAsync(cancellationToken: token))!.Register!.Periods);
+        Assert.True(period is { FirstNumber: "INV-2026-01236", IssuedCount: 2, SkippedCount: 64, RestoredCount: 0 });
+
+        ValueTask<RegisterEntry> FindAsync(RegisterFilter filter) =>
+            invoices.ListEntriesAsync(filter, cancellationToken: token).SingleAsync(token);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Rejects_invalid_formats_dates_and_counts(Transport transport)
     {
         var invoices = await CreateFormattedSequenceAsync(transport, "refusals");
@@ -105,7 +132,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var token = TestCancellationToken;
         var invoices = await CreateFormattedSequenceAsync(transport, "pages");
-        await invoices.NextNumbersAsync(LastDayOfYear, 700, "batch", token);
+        await invoices.NextNumbersAsync(LastDayOfYear, 700, "batch", cancellationToken: token);
         Assert.Equal(
             new VoidedNumberInfo
             {

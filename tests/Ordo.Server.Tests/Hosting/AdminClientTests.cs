@@ -84,7 +84,7 @@ public sealed class AdminClientTests
         var invoices = client.GetSequence("invoices");
         await invoices.CreateAsync(new SequenceOptions { Format = "I-{id}" }, Token);
 
-        var numbers = await invoices.NextNumbersAsync(new DateOnly(2026, 12, 31), 2, "key", Token);
+        var numbers = await invoices.NextNumbersAsync(new DateOnly(2026, 12, 31), 2, "key", cancellationToken: Token);
         Assert.Equal(["I-1", "I-2"], numbers.Select(number => number.Number));
         Assert.Equal(new IdRange(1, 3), await client.GetSequence("a").NextRangeAsync(3, Token));
         Assert.Equal(1, await client.GetTopic("news").PublishAsync("text", cancellationToken: Token));

@@ -7,7 +7,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
 {
     private const string IdempotencyKeyHeaderName = "Idempotency-Key";
     private const string AllowedFields =
-        "Allowed fields: name, count, mustExist, idempotencyKey, date, series, fence, session.";
+        "Allowed fields: name, count, mustExist, idempotencyKey, date, series, fence, session, reference.";
     private const string InvalidBodyMessage =
         $"The body is not a valid JSON object, or it repeats a field. {AllowedFields}";
 

@@ -30,7 +30,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         var register = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson["register"]!;
         Assert.Equal(
-            """[{"name":"2026","start":1,"lastId":3,"lastNumber":"INV-2026-00003","trimmed":false,"voidedCount":0}]""",
+            """[{"name":"2026","start":1,"lastId":3,"lastNumber":"INV-2026-00003","trimmed":false,"voidedCount":0,"firstNumber":"INV-2026-00001","issuedCount":3,"skippedCount":0,"restoredCount":0}]""",
             register["periods"]!.ToJsonString()
         );
     }
@@ -83,7 +83,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
             headers: ("Accept", "text/csv")
         );
         Assert.Equal(("text/csv", 2), (csv.MediaType, csv.BodyText.TrimEnd().Split('\n').Length));
-        Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", csv.BodyText, StringComparison.Ordinal);
+        Assert.EndsWith(",\"no, \"\"paid\"\"\",void,,,,,\n", csv.BodyText, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var csv = await _api.GetAsync($"{path}/register?series=A&bom=true&semicolons=true");
         var bytes = await csv.RawResponse.Content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken);
         Assert.Equal("\uFEFFnumber;"u8.ToArray(), bytes[..10]);
-        Assert.Matches("voidReason\nA-2653-1;2026-W53;1;2027-01-01;.*;\"a;b,'=1\"\n$", csv.BodyText);
+        Assert.Matches("voidedBy\nA-2653-1;2026-W53;1;2027-01-01;.*;\"a;b,'=1\";void;;;;;\n$", csv.BodyText);
     }
 
     [Theory]

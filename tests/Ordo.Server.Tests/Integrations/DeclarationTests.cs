@@ -75,7 +75,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         using var first = BuildHost(services => Declare(services).AddOrdoClient());
         await first.StartAsync(Cancellation);
         await GetClient(first).GetSequence("tickets").NextAsync(Cancellation);
-        await GetClient(first).GetSequence("invoices").AdvanceAsync("INV-2026-900", Cancellation);
+        await GetClient(first).GetSequence("invoices").AdvanceAsync("INV-2026-900", cancellationToken: Cancellation);
         var sequence = GetClient(first).GetSequence(name);
         Assert.True(await sequence.DeleteAsync(Cancellation));
 

@@ -84,6 +84,34 @@ public sealed class BackupTests
         );
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Audit_records_of_a_restore_follow_those_of_the_backup_and_survive_a_power_loss(bool usesEtcd)
+    {
+        var (disk, lost, now) = (new MemoryDisk(), new OrdoState(), DateTimeOffset.UnixEpoch);
+        AccessRule[] admin = [new(Permission.Admin, "")];
+        ClusterRestore.ApplyUserChanges(lost, [new CreateUserCommand("old", default, admin)], now);
+        using (var restore = DataDirectories.BeginRestore(disk, "there"))
+        {
+            var state = BackupFile.Read(new MemoryStream(Encode(lost)), restore.Import).State;
+            ClusterRestore.ApplyUserChanges(state, [new CreateUserCommand("new", default, admin)], now);
+            var backend = usesEtcd ? new EtcdLogBackendFactory() : null;
+            var cluster = ClusterRestore.PrepareNewCluster(state, FirstMemberId, [2], isSecure: false, now, backend);
+            restore.WriteMemberFiles(FirstMemberId, cluster, state, TestStorage.SmallLog);
+            restore.Complete();
+        }
+
+        disk.SimulatePowerLoss(new SeededRandom(1));
+
+        using var directory = DataDirectories.Open(disk, "there", FirstMemberId);
+        using var storage = directory.OpenStorage(TestStorage.SmallLog);
+        var restored = storage.RecoveredState.StateMachineState;
+        restored.VerifyHistory();
+        var records = restored.Audit.ReadPage(Principal.System, new AuditQuery(), limit: 10)!.Records;
+        Assert.Equal(["user.create", "user.create", "cluster.restore"], records.Select(record => record.Action));
+    }
+
     /// <summary>A peer without a certificate could otherwise send a configuration with another first admin.</summary>
     [Fact]
     public void Cluster_restored_on_etcd_requires_TLS_from_its_peers_if_it_has_certificates()

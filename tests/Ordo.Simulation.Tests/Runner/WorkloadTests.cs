@@ -151,7 +151,7 @@ public sealed class WorkloadTests
         {
             IsOnlyWorkload = true,
             MaxBudgetBytes = random.NextInRange(30_000, 150_000),
-            MaxDiskBudgetBytes = random.NextInRange(5_000, 50_000),
+            MaxDiskBudgetBytes = random.NextInRange(15_000, 120_000),
         };
         var state = new OrdoState(CounterModule.Modules);
         for (var cluster = 0; cluster < 4; cluster++)
@@ -176,7 +176,8 @@ public sealed class WorkloadTests
                 var bytes = new ByteWriter();
                 CommandCodec.Encode(bytes, origin, timeMs, session, command, wallClockMs: timeMs + 1, principal);
 
-                var usedBefore = state.Quotas.Memory.UsedBytes;
+                var usedBefore = state.Quotas.Memory.UsedBytes - state.Quotas.GetUsage(QuotaResource.Audit).MemoryBytes;
+                var auditBefore = AuditChecker.Observe(command, state);
                 var result = state.Apply(bytes.WrittenSpan).Result;
                 var execution = new CommandExecution(
                     state.Position,
@@ -187,9 +188,10 @@ public sealed class WorkloadTests
                 snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
                 uniquenessChecker.OnCommandApplied(execution);
                 keyChecker.OnCommandApplied(execution, state.ClusterTimeMs);
+                AuditChecker.OnCommandApplied(execution, auditBefore, AuditChecker.Observe(command, state));
                 BudgetChecker.OnCommandApplied(
                     execution,
-                    usedBefore,
+                    usedBefore + state.Quotas.GetUsage(QuotaResource.Audit).MemoryBytes,
                     state.Quotas.Memory.UsedBytes,
                     state.Quotas.Memory.Bytes
                 );

@@ -28,6 +28,7 @@ internal static class BackupAndRestore
         await previous.StopAsync(context.Deadline);
 
         var restoreStart = context.Now;
+        run.History.Add(new RestoredBackup(backupStart, restoreStart));
         var revokedUsers = run.History.All<Revocation>().Where(revocation => revocation.Time > backupStart);
         await RestoreAsync(context, [.. revokedUsers.Select(revocation => $"--drop-user={revocation.User}")]);
         var resume = new Resume(context);
@@ -104,6 +105,7 @@ internal static class BackupAndRestore
                 .. options,
             ]
         );
+        context.Run.History.AddChange("cluster.restore", "", cluster.Number);
 
         // The restored directory must be durable when the command returns, and joining must survive a crash.
         await host.Disk.LosePowerAsync();

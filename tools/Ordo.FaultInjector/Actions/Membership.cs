@@ -39,6 +39,7 @@ internal static class Membership
         await host.Server.RestartAsync(Signal.Kill);
         var path = $"{MembersPath}?peerAddress={host.Address}:{Host.PeerPort}";
         await RequestAsync(context, HttpMethod.Post, path, cluster.Members);
+        context.Run.History.AddChange("member.add", $"{added.Id}", cluster.Number);
         context.Record(EventKind, $"added member {added.Id} on {host}", start);
     }
 
@@ -49,6 +50,7 @@ internal static class Membership
         var removed = context.PickMember();
         List<Member> remaining = [.. cluster.Members.Except([removed])];
         await RequestAsync(context, HttpMethod.Delete, $"{MembersPath}/{removed.Id}", remaining);
+        context.Run.History.AddChange("member.remove", $"{removed.Id}", cluster.Number);
 
         // The removed member runs until the faults end, and must not disturb the others.
         await context.FaultsEnded;

@@ -9,17 +9,20 @@ internal sealed class Resume(ActionContext context)
     private static readonly DateOnly FirstInvoiceDate = new(2010, 1, 1);
     private static readonly string UsedPath = Path.Combine(Sandbox.ScratchDirectory, "used.csv");
 
-    /// <summary>Resumes the sequence of plain IDs, and leaves the invoices suspended.</summary>
+    /// <summary>Resumes the plain IDs and the audited sequence, and leaves the invoices suspended.</summary>
     public Task OnlyIdsAsync() => RunUntilSuccessAsync(ExportIds());
 
     /// <summary>Resumes everything. A power loss interrupts the first attempt, unless that finishes sooner.</summary>
     public async Task AllAsync()
     {
         string[] rows = [.. ExportIds(), .. ExportInvoices()];
+        var recordCount = await CountInvoiceRecordsAsync();
         var start = context.Now;
         await using (var process = Start(rows, "--all"))
         {
-            await Eventually.TrueAsync("the resume has begun", () => HasRecordedFirstBatch() || process.HasExited);
+            await Eventually.TrueAsync("the resume has begun", async () =>
+                process.HasExited || await CountInvoiceRecordsAsync() > recordCount
+            );
             process.Send(Signal.Kill);
             await ProcessFaults.LosePowerAsync(context);
             if (await process.ExitCodeTask != 0)
@@ -58,14 +61,19 @@ internal sealed class Resume(ActionContext context)
         }
     }
 
-    /// <summary>Searches the audit log, which holds only the entries since the restore.</summary>
-    private bool HasRecordedFirstBatch() =>
-        context.Cluster.Members.Any(member => member.Host.Server.HasPrinted("""hasMore\":true"""));
+    /// <summary>Each batch of a resume that changes the invoices adds an audit record.</summary>
+    private async Task<int> CountInvoiceRecordsAsync()
+    {
+        var api = context.Run.Probe.Api;
+        return (await AuditWorkload.ReadRecordsAsync(api, Counter.Invoices.SequenceName, context.Deadline)).Count;
+    }
 
+    /// <remarks>The audited sequence issues no numbers, and is past its first one in every backup.</remarks>
     private IEnumerable<string> ExportIds() =>
-        from attempt in GetAttemptsWithValues()
-        where attempt.Counter == context.Run.Workloads!.Ids.Name
-        select $"{attempt.Counter},{attempt.Reply.Value}";
+        GetAttemptsWithValues()
+            .Where(attempt => attempt.Counter == context.Run.Workloads!.Ids.Name)
+            .Select(attempt => $"{attempt.Counter},{attempt.Reply.Value}")
+            .Append($"{AuditWorkload.SequenceName},1");
 
     private IEnumerable<string> ExportInvoices()
     {

@@ -18,6 +18,7 @@ internal sealed record Checker(string Name, Func<History, IEnumerable<string>> F
         new("job-runs-once", LockCheckers.CheckJobsRunOnce),
         new("watches", WatchChecker.Check),
         new("revocation", ServiceCheckers.CheckRevocation),
+        new("audit", AuditChecker.Check),
         new("one-cluster", ServiceCheckers.CheckOneCluster),
         new("recovery", ServiceCheckers.CheckRecovery),
         new("no-crash", ServiceCheckers.CheckNoCrash),

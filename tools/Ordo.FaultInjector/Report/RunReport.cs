@@ -61,6 +61,7 @@ internal static class RunReport
     {
         var events = history.All<TimelineEvent>().CountBy(entry => entry.Kind).OrderByDescending(kind => kind.Value);
         var attempts = history.All<Attempt>().ToLookup(attempt => attempt.Outcome);
+        var changes = history.All<AdminAttempt>().ToLookup(attempt => attempt.Outcome, attempt => attempt.Change);
         var recoveryTimes = history
             .All<Recovery>()
             .Where(recovery => recovery.Problem is null)
@@ -77,6 +78,10 @@ internal static class RunReport
             ("lock grants", history.All<LockHold>().Count()),
             ("scheduled jobs that ran", history.All<JobRun>().Count()),
             ("revoked users", history.All<Revocation>().Count()),
+            ("administrative changes that were acknowledged", changes[Outcome.Ok].Distinct().Count()),
+            ("administrative attempts that failed", changes[Outcome.Failed].Count()),
+            ("administrative attempts with an unknown outcome", changes[Outcome.Unknown].Count()),
+            ("audit records at the last check", history.All<AuditListing>().LastOrDefault()?.Records.Count ?? 0),
             ("seconds for the longest recovery", recoveryTimes.DefaultIfEmpty().Max()),
         ];
     }

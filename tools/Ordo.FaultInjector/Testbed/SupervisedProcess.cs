@@ -67,7 +67,7 @@ internal sealed class SupervisedProcess(string name, string address, History his
     }
 
     /// <summary>Returns whether the latest process has printed a line that contains the text.</summary>
-    public bool HasPrinted(string text) => _output.Any(line => line.Contains(text, StringComparison.Ordinal));
+    private bool HasPrinted(string text) => _output.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     private void Start()
     {

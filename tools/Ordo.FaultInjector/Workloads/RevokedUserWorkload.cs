@@ -42,6 +42,7 @@ internal sealed class RevokedUserWorkload
                 Permissions = new() { Admin = [""] },
             };
             await admin.CreateUserAsync(added.Name, options, client.Set.Aborted);
+            client.History.AddChange("user.create", added.Name, client.Cluster.Number);
             granted.Enqueue(added);
         }
 
@@ -70,6 +71,7 @@ internal sealed class RevokedUserWorkload
         }
 
         client.History.Add(new Revocation(user.Name, client.History.Now));
+        client.History.AddChange("user.delete", user.Name, client.Cluster.Number);
         _revoked = [.. _revoked, user];
         await Task.WhenAll(
             reads.Select(read =>

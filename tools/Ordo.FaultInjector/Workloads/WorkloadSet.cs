@@ -48,6 +48,7 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         await admin
             .GetSequence(Counter.Invoices.SequenceName)
             .CreateAsync(new SequenceOptions { Format = Counter.Invoices.Format, Period = NumberPeriod.Day });
+        await admin.GetSequence(AuditWorkload.SequenceName).CreateAsync(new SequenceOptions { Format = "{id}" });
         await admin.GetTopic(Topic.Name).CreateAsync();
         await admin.GetTopic(FencedTopic.Name).CreateAsync();
         await admin.GetNode(Node.Name).CreateAsync();
@@ -85,6 +86,7 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         Start("dotnet-watch", WatchWorkloads.RunDotNetAsync);
         Start("zookeeper-watch", WatchWorkloads.RunZooKeeperAsync);
         Start("revoked-users", revokedUsers.RunAsync);
+        Start("audit", AuditWorkload.RunAsync);
     }
 
     /// <summary>Waits a short random time, which limits the load.</summary>

@@ -111,13 +111,14 @@ internal sealed class SampleLog
         log.Append(new CreateRegisterCommand("a", "{series}-{yyyy}-{id}", yearly));
         log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
         log.Append(new VoidNumberCommand("a", "X-2026-1", "typo"));
-        log.Append(new AdvanceSequenceCommand("a", "Y-2026-41"));
+        log.Append(new AdvanceSequenceCommand("a", "Y-2026-41", "import"));
+        log.Append(new VoidNumberCommand("a", "Y-2026-7", "typo"));
         log.Append(new ResumeSequenceCommand("a", new ResumeEvidence.UsedNumbers(["X-2026-5"], HasMore: true)));
         log.Append(new ResumeSequenceCommand("a", new ResumeEvidence.UsedNumbers(["X-2026-7"])));
         log.Append(new ResumeNewNamesCommand());
         log.Append(new ChangeFormatCommand("a", "{series}/{yyyy}/{id}"));
         log.Append(new CreateRegisterCommand("b", "{yy}-{id:000}", yearly));
-        log.Append(new IssueNumbersCommand("b", date));
+        log.Append(new IssueNumbersCommand("b", date, Reference: "order-1"));
         log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
         log.Append(new TrimRegisterCommand("b", "2026"));

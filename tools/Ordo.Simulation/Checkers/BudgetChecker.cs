@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that new document numbers fit into both budgets, that deleting history needs no additional space, and that no
-/// learner changes the budgets.
+/// Checks that new document numbers fit into both budgets, that deleting history needs space only for its audit
+/// record, and that no learner changes the budgets.
 /// </summary>
 internal static class BudgetChecker
 {
@@ -25,7 +25,7 @@ internal static class BudgetChecker
         }
     }
 
-    /// <param name="usedBefore">The bytes of the budget that were in use before the command.</param>
+    /// <param name="usedBefore">The bytes that were in use before the command, plus those of its audit record.</param>
     /// <param name="usedAfter">The bytes of the budget that are in use after the command.</param>
     public static void OnCommandApplied(CommandExecution execution, long usedBefore, long usedAfter, long budgetBytes)
     {
@@ -39,6 +39,7 @@ internal static class BudgetChecker
         {
             IssueNumbersCommand when result is { Status: CommandStatus.Ok, IsReplayed: false } => usedAfter
                 <= budgetBytes,
+            _ when result.Payload is ExceededQuota { Resource: QuotaResource.Audit } => usedAfter <= usedBefore,
             TrimRegisterCommand or ExpireSequenceKeysCommand or ExpireTopicKeysCommand => !result.ExceedsBudget
                 && usedAfter <= usedBefore,
             _ => true,

@@ -104,7 +104,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
                 throw CreateViolation(execution, $"the retention ends at {nowMs + register.RetentionMs}");
             }
 
-            register.Keys[issue.IdempotencyKey!] = new ModelKey(result.Ids);
+            register.Keys[issue.IdempotencyKey!] = new ModelKey(result.Ids, issue.Reference);
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         );
 
     /// <summary>The numbers that a key received.</summary>
-    private sealed record ModelKey(IssuedIds Ids)
+    private sealed record ModelKey(IssuedIds Ids, string? Reference)
     {
         public DateOnly Date => Ids.Template!.DocumentDate;
 
@@ -175,6 +175,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
                 : issue.DocumentDate == key.Date;
             return issue.Count == key.Ids.LastId - key.Ids.FirstId + 1
                 && issue.Series == key.Series
+                && (issue.Reference is null || key.Reference is null || issue.Reference == key.Reference)
                 && (nowMs < key.Ids.KeyExpiresAtMs || couldGetSameDate);
         }
 

@@ -158,9 +158,9 @@ internal sealed class InvariantCheckers
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            _referenceState.ApplyClusterConfiguration(entry.Command.Span);
+            ClusterConfigurationCodec.ApplyLogEntry(_referenceState, entry.Command.Span);
             SnapshotEquivalenceChecker?.OnClusterConfigurationApplied(entry.Command.Span);
-            _batchedState.ApplyClusterConfiguration(entry.Command.Span);
+            ClusterConfigurationCodec.ApplyLogEntry(_batchedState, entry.Command.Span);
             StateConsistencyChecker.AddReferenceHash(_batchedState.Hash);
         }
 
@@ -238,6 +238,8 @@ internal sealed class InvariantCheckers
         var firstEventIndex = _referenceEvents.Count;
         var quotas = _referenceState.Quotas;
         var (memoryBefore, diskBefore) = (quotas.Memory.UsedBytes, quotas.Disk.UsedBytes);
+        var auditUsageBefore = quotas.GetUsage(QuotaResource.Audit);
+        var auditBefore = AuditChecker.Observe(envelope.Command, _referenceState);
         var bytes = EncodeAsSeparateEntry(envelope);
         var result = _referenceState.Apply(bytes, _referenceEvents).Result;
         var execution = new CommandExecution(_referenceState.Position, envelope, result)
@@ -248,6 +250,10 @@ internal sealed class InvariantCheckers
         LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
         SnapshotEquivalenceChecker?.OnCommandApplied(bytes, execution, _referenceState.Hash);
         _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
+        AuditChecker.OnCommandApplied(execution, auditBefore, AuditChecker.Observe(envelope.Command, _referenceState));
+        var auditUsage = quotas.GetUsage(QuotaResource.Audit);
+        memoryBefore += auditUsage.MemoryBytes - auditUsageBefore.MemoryBytes;
+        diskBefore += auditUsage.DiskBytes - auditUsageBefore.DiskBytes;
         BudgetChecker.OnCommandApplied(execution, memoryBefore, quotas.Memory.UsedBytes, quotas.Memory.Bytes);
         BudgetChecker.OnCommandApplied(execution, diskBefore, quotas.Disk.UsedBytes, quotas.Disk.Bytes);
         CheckBudgetProposer(envelope);

@@ -105,6 +105,15 @@ internal sealed class RegisterNumberChecker
         {
             throw CreateViolation($"{unknown} is in the register, but was trimmed or never issued");
         }
+
+        foreach (var number in numbers)
+        {
+            var command = _executionsByFirstNumber.GetValueOrDefault(number.FormattedNumber)?.Envelope.Command;
+            if (command is IssueNumbersCommand issue && number.Reference != (issue.Reference ?? ""))
+            {
+                throw CreateViolation($"the register lists the reference '{number.Reference}' for {issue}");
+            }
+        }
     }
 
     /// <param name="year">The register's first year, which is the only one that clients trim.</param>

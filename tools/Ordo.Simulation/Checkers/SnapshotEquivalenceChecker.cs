@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
@@ -49,8 +50,8 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
     /// <summary>Applies a cluster configuration to both of this checker's copies of the state.</summary>
     public void OnClusterConfigurationApplied(ReadOnlySpan<byte> members)
     {
-        NeverReloadedState.ApplyClusterConfiguration(members);
-        _reloadedState.ApplyClusterConfiguration(members);
+        ClusterConfigurationCodec.ApplyLogEntry(NeverReloadedState, members);
+        ClusterConfigurationCodec.ApplyLogEntry(_reloadedState, members);
     }
 
     private static void ApplyAndCompare(

@@ -119,7 +119,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                         RegisterName,
                         GetLocalDate(),
                         Random.NextBool(0.8) ? 1 : 3,
-                        $"{ClientNumber}-{++_documentCount}"
+                        $"{ClientNumber}-{++_documentCount}",
+                        Reference: $"order-{_documentCount}"
                     ),
                     World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition
                 );

@@ -58,7 +58,7 @@ internal sealed partial class CommandGenerator
         var (name, date) = _random.NextBool(0.7) ? PickRegisterAndDate() : (PickPlainSequenceName(), FirstDocumentDate);
         var number = FormatNumber(state, name, new ParsedNumber(date, PickSeries(name), _random.Next(12)));
         return _random.NextBool(0.6)
-            ? new AdvanceSequenceCommand(name, number)
+            ? new AdvanceSequenceCommand(name, number, "generated")
             : new ResumeSequenceCommand(name, new ResumeEvidence.UsedNumbers([number], HasMore: true));
     }
 

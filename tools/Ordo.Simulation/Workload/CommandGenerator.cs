@@ -347,8 +347,9 @@ internal sealed partial class CommandGenerator
     private IssueNumbersCommand GenerateIssueNumbers()
     {
         var (name, date) = PickRegisterAndDate();
+        var reference = _generatedRequestCount % 3 == 0 ? null : $"order-{_generatedRequestCount % 2}";
         _generatedIssueNumbersCommands.Add(
-            new IssueNumbersCommand(name, date, PickIdCount(), PickOptionalIdempotencyKey(), PickSeries(name))
+            new IssueNumbersCommand(name, date, PickIdCount(), PickOptionalIdempotencyKey(), PickSeries(name), reference)
         );
         return _generatedIssueNumbersCommands[^1];
     }

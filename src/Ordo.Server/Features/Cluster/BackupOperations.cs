@@ -30,14 +30,13 @@ internal static class BackupOperations
     public static readonly ServerStreamOperation<BackupRequest, BackupResponse> Backup = new(Permission.Backup)
     {
         Run = StreamWithinLimitsAsync,
-        Audit = AuditPolicy.Always,
+        LogsSuccess = true,
     };
 
     /// <summary>A complete download proves nothing, because the client's disk may be full.</summary>
     public static readonly ActionOperation<ConfirmBackupRequest, Empty> Confirm = new(Permission.Backup)
     {
         Run = ConfirmAsync,
-        Audit = AuditPolicy.Always,
     };
 
     private static async Task<OperationResult<Empty>> ConfirmAsync(ConfirmBackupRequest request, OperationCall call)

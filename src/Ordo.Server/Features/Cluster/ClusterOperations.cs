@@ -26,14 +26,14 @@ internal static class ClusterOperations
         HasPriority = true,
     };
 
-    public static readonly InitializeOperation Initialize = new() { Audit = AuditPolicy.Always };
+    public static readonly InitializeOperation Initialize = new() { LogsSuccess = true };
 
     public static readonly ActionOperation<TransferLeaderRequest, TransferLeaderResponse> TransferLeader = new(
         Permission.Admin
     )
     {
         Run = TransferLeaderAsync,
-        Audit = AuditPolicy.Always,
+        LogsSuccess = true,
         HasPriority = true,
     };
 
@@ -45,7 +45,6 @@ internal static class ClusterOperations
                     + "PORT is the member's peer port."
                 : null,
         Run = AddMemberAsync,
-        Audit = AuditPolicy.Always,
         HasPriority = true,
     };
 
@@ -76,7 +75,6 @@ internal static class ClusterOperations
             request.HasAutoCreateSequences ? null : "The request changes nothing. Send autoCreateSequences.",
         ToCommand = request => new SetAutoCreateCommand(request.AutoCreateSequences),
         ToReply = (request, _) => new ClusterSettings { AutoCreateSequences = request.AutoCreateSequences },
-        Audit = AuditPolicy.Always,
     };
 
     private static async Task<OperationResult<Cluster>> DescribeAsync(OperationCall call)
@@ -105,8 +103,9 @@ internal static class ClusterOperations
             CertificateExpiresAt = call.Host.GetCertificateExpiry()?.ToTimestamp(),
         }.WithoutEmptyFields();
 
-        Member ToMember(ClusterMemberInfo member) =>
-            new Member
+        Member ToMember(ClusterMemberInfo member)
+        {
+            var message = new Member
             {
                 Id = (uint)member.Id,
                 Role = member.Role,
@@ -120,7 +119,18 @@ internal static class ClusterOperations
                 SnapshotTransfer = member.SnapshotTransfer is var (received, total)
                     ? new SnapshotTransfer { ReceivedBytes = received, TotalBytes = total }
                     : null,
+                BackupConfirmedAt = ToTime(member.Host.BackupConfirmedAt),
+                CertificateExpiresAt = ToTime(member.Host.CertificateExpiresAt),
             }.WithoutEmptyFields();
+            if (member.Host.FreeDiskBytes is { } freeDiskBytes)
+            {
+                message.FreeDiskBytes = freeDiskBytes;
+            }
+
+            return message;
+        }
+
+        static Timestamp? ToTime(uint unixSeconds) => unixSeconds == 0 ? null : new Timestamp { Seconds = unixSeconds };
     }
 
     private static async Task<OperationResult<TransferLeaderResponse>> TransferLeaderAsync(
@@ -183,7 +193,6 @@ internal static class ClusterOperations
                 var changed = await ChangeMembersAsync(new MembershipRequest(kind, (int)getId(request), ""), call);
                 return changed.IsError ? changed.Error : new Empty();
             },
-            Audit = AuditPolicy.Always,
             HasPriority = true,
         };
 

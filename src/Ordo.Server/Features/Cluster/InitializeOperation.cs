@@ -36,7 +36,7 @@ internal sealed class InitializeOperation : UnaryOperation<InitializeClusterRequ
         }
         catch (OperationCanceledException)
         {
-            // The client is gone, but the audit log must still record the request.
+            // The client is gone, but the request must still be logged.
             return new OperationError(OrdoErrorCode.OutcomeUnknown, "The request was canceled.");
         }
     }

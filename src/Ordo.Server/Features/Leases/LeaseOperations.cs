@@ -62,15 +62,12 @@ internal static class LeaseOperations
     public static readonly CommandOperation<DeleteLeaseRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteLeaseCommand(request.Id),
-        // A cluster admin can end the leases of other users with this operation too.
-        Audit = (request, user) => user is { IsClusterAdmin: true } ? AuditPolicy.Describe(request) : null,
         HasPriority = true,
     };
 
     public static readonly CommandOperation<RevokeLeaseRequest, Empty> Revoke = new()
     {
         ToCommand = request => new RevokeLeaseCommand(request.Id),
-        Audit = AuditPolicy.Always,
         HasPriority = true,
     };
 

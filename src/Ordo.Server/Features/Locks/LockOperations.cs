@@ -40,7 +40,6 @@ internal static class LockOperations
     public static readonly CommandOperation<DeleteLockReservationsRequest, Empty> DeleteReservations = new()
     {
         ToCommand = request => new DeleteLockReservationsCommand(request.Name),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly ReadOperation<GetLockRequest, LockStatus> Get = new(Permission.Read)

@@ -14,9 +14,15 @@ internal static class RegisterCsv
             entry.Period,
             entry.Id.ToString(CultureInfo.InvariantCulture),
             entry.Date,
-            entry.IssuedAt is null ? null : TimeText.Format(entry.IssuedAt),
+            TimeText.Format(entry.CreatedAt),
             entry.IdempotencyKey,
             entry.VoidedAt is null ? null : TimeText.Format(entry.VoidedAt),
             entry.VoidReason,
+            ApiJson.GetName(entry.Kind),
+            entry.LastNumber,
+            entry.Reference,
+            entry.CreatedBy,
+            entry.Reason,
+            entry.VoidedBy,
         ];
 }

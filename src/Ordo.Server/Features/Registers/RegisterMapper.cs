@@ -30,6 +30,8 @@ internal static class RegisterMapper
             IdempotencyKey = request.IdempotencyKey,
             Series = request.Series,
             IsVoid = request.HasVoided ? request.Voided : null,
+            OnlyExceptions = request.Exceptions,
+            Reference = request.Reference,
             IsDescending = request.Descending,
             AfterNumber = request.After,
         };
@@ -56,9 +58,16 @@ internal static class RegisterMapper
             Series = number.Series,
             Id = number.Id,
             Date = number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
-            IssuedAt = ProtobufTime.ToTimestampUnlessZero(number.IssuedAtMs),
+            Kind = Enum.Parse<EntryKind>(number.Kind.ToString()),
+            LastNumber = number.LastFormattedNumber ?? "",
+            LastId = number.LastFormattedNumber is null ? 0 : number.LastId,
+            CreatedAt = ProtobufTime.ToTimestamp(number.CreatedAtMs),
+            CreatedBy = number.CreatedBy,
+            Reason = number.Reason,
+            Reference = number.Reference,
             IdempotencyKey = number.IdempotencyKey,
             VoidedAt = number.VoidReason is null ? null : ProtobufTime.ToTimestampUnlessZero(number.VoidedAtMs),
+            VoidedBy = number.VoidedBy,
             VoidReason = number.VoidReason ?? "",
         }.WithoutEmptyFields();
 
@@ -70,10 +79,7 @@ internal static class RegisterMapper
             Id = number.Id,
         };
 
-    private static RegisterFormat ToFormat(string fromPeriod, string format) =>
-        new RegisterFormat { FromPeriod = fromPeriod, Format = format }.WithoutEmptyFields();
-
-    private static RegisterPeriod ToPeriod(PeriodDescription period) =>
+    public static RegisterPeriod ToPeriod(PeriodDescription period) =>
         new RegisterPeriod
         {
             Name = period.Name,
@@ -84,5 +90,12 @@ internal static class RegisterMapper
             Trimmed = period.IsTrimmed,
             VoidedCount = period.VoidedCount,
             ClosedAt = ProtobufTime.ToTimestampUnlessZero(period.ClosedAtMs),
+            FirstNumber = period.FirstFormattedNumber ?? "",
+            IssuedCount = period.IssuedCount,
+            SkippedCount = period.SkippedCount,
+            RestoredCount = period.RestoredCount,
         }.WithoutEmptyFields();
+
+    private static RegisterFormat ToFormat(string fromPeriod, string format) =>
+        new RegisterFormat { FromPeriod = fromPeriod, Format = format }.WithoutEmptyFields();
 }

@@ -37,7 +37,7 @@ internal static class RegisterOperations
             request.HasId ? request.Id : null
         ),
         ToReply = (request, result) => RegisterMapper.ToVoided(request.Name, result.GetPayload<VoidedNumber>()),
-        Audit = AuditPolicy.Always,
+        IsAdministrative = true,
     };
 
     public static readonly ServerStreamOperation<ListEntriesRequest, ListEntriesResponse> ListEntries = new(
@@ -54,16 +54,21 @@ internal static class RegisterOperations
         Run = ListEntriesAsync,
     };
 
+    public static readonly ReadOperation<GetPeriodRequest, GetPeriodResponse> GetPeriod = new(Permission.Read)
+    {
+        Target = request => request.Name,
+        Validate = request => SequenceRules.ValidateName(request.Name),
+        Read = (request, state, _) => ReadPeriod(request, state),
+    };
+
     public static readonly CommandOperation<ClosePeriodRequest, Empty> ClosePeriod = new()
     {
         ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: true),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<ReopenPeriodRequest, Empty> ReopenPeriod = new()
     {
         ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: false),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<TrimRegisterRequest, TrimRegisterResponse> Trim = new()
@@ -75,7 +80,6 @@ internal static class RegisterOperations
         ToCommand = request => new TrimRegisterCommand(request.Name, request.ThroughPeriod),
         ToReply = (_, result) =>
             new TrimRegisterResponse { PeriodCount = (uint)result.GetPayload<TrimmedRegister>().PeriodCount },
-        Audit = AuditPolicy.Always,
     };
 
     private static IssueNumbersCommand ToPreviewedCommand(PreviewNumberRequest request) =>
@@ -88,6 +92,14 @@ internal static class RegisterOperations
         return result.Status == CommandStatus.Ok
             ? SequenceMapper.ToNextResponse(request.Name, result)
             : CommandErrors.FromResult(result, command);
+    }
+
+    private static OperationResult<GetPeriodResponse> ReadPeriod(GetPeriodRequest request, IStateView state)
+    {
+        var (status, counters) = state.Registers.DescribePeriod(request.Name, request.Period);
+        return status == CommandStatus.Ok
+            ? new GetPeriodResponse { Counters = { counters.Select(RegisterMapper.ToPeriod) } }
+            : RegisterErrors.FromRead(status, request.Name, number: "");
     }
 
     private static string? ValidateDate(string text) =>
@@ -121,7 +133,7 @@ internal static class RegisterOperations
                 yield return new ListEntriesResponse
                 {
                     Entries = { entries },
-                    NextAfter = hasMore && remaining == 0 ? entries[^1].Number : "",
+                    NextAfter = hasMore && remaining == 0 ? GetNextAfter(entries[^1], request.Descending) : "",
                 }.WithoutEmptyFields();
                 entries.Clear();
             }
@@ -137,6 +149,9 @@ internal static class RegisterOperations
 
         yield return page.Error;
     }
+
+    private static string GetNextAfter(RegisterEntry entry, bool isDescending) =>
+        entry.HasLastNumber && !isDescending ? entry.LastNumber : entry.Number;
 
     private static OperationResult<RegisterPage> ReadPage(
         ListEntriesRequest request,

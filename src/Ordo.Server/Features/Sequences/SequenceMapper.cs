@@ -71,6 +71,7 @@ internal static class SequenceMapper
             PreviousNext = advanced.PreviousNextNumber,
             Next = advanced.NextNumber,
             Changed = advanced.NextNumber != advanced.PreviousNextNumber,
+            SkippedCount = advanced.SkippedCount,
         };
 
     /// <summary>Adds the summary, and the formats and periods if the sequence has a register.</summary>

@@ -10,6 +10,9 @@ namespace Ordo.Server.Features;
 /// <summary>Issues IDs and document numbers, and manages sequences.</summary>
 internal static class SequenceOperations
 {
+    private const string MissingAfter =
+        "The request does not say where to continue. Send either afterNumber or afterId.";
+
     public static readonly CommandOperation<NextRequest, NextResponse> Next = new()
     {
         Validate = ValidateNext,
@@ -24,7 +27,7 @@ internal static class SequenceOperations
         ToCommand = ToCreateCommand,
         ToReply = (request, result) => SequenceMapper.ToCreated(request.Name, result.GetPayload<SequenceSettings>()),
         CompleteReply = (_, reply, state, _) => SequenceMapper.AddDetails(reply, state),
-        Audit = AuditPolicy.Always,
+        IsAdministrative = true,
     };
 
     public static readonly ReadOperation<GetSequenceRequest, Sequence> Get = new(Permission.Read)
@@ -61,19 +64,16 @@ internal static class SequenceOperations
                 : new ChangeFormatCommand(request.Name, request.Format, request.FromPeriod),
         ToReply = (request, result) => SequenceMapper.ToUpdated(request, result),
         CompleteReply = (_, reply, state, _) => CompleteUpdate(reply, state),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<ExpireSequenceKeysRequest, Empty> ExpireKeys = new()
     {
         ToCommand = request => new ExpireSequenceKeysCommand(request.Name),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteSequenceCommand(request.Name, request.Purge),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly ReadOperation<GetIdempotencyKeyRequest, NextResponse> GetIdempotencyKey = new(
@@ -88,17 +88,24 @@ internal static class SequenceOperations
 
     public static readonly CommandOperation<AdvanceSequenceRequest, AdvanceSequenceResponse> Advance = new()
     {
-        Validate = request =>
-            request.HasAfterNumber || request.HasAfterId
-                ? null
-                : "The request does not say where to continue. Send either afterNumber or afterId.",
-        CheckState = CheckAdvance,
+        Validate = request => request.HasAfterNumber || request.HasAfterId ? null : MissingAfter,
+        CheckState = (request, state) => CheckAdvance(request.Name, request.HasAfterNumber, state),
         ToCommand = request => new AdvanceSequenceCommand(
             request.Name,
-            request.HasAfterId ? $"{request.AfterId}" : request.AfterNumber
+            request.HasAfterId ? $"{request.AfterId}" : request.AfterNumber,
+            request.Reason
         ),
         ToReply = (request, result) => SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>()),
-        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly ReadOperation<PreviewAdvanceRequest, AdvanceSequenceResponse> PreviewAdvance = new(
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Validate = request =>
+            request.HasAfterNumber || request.HasAfterId ? ToPreviewedCommand(request).Validate() : MissingAfter,
+        Read = (request, state, _) => ReadPreview(request, state),
     };
 
     public static readonly CommandOperation<ResumeSequenceRequest, ResumeResponse> Resume = new()
@@ -110,7 +117,6 @@ internal static class SequenceOperations
                 : null,
         ToCommand = request => new ResumeSequenceCommand(request.Name, ToEvidence(request)),
         ToReply = (_, result) => ToResumeResponse(result),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<ResumeNewNamesRequest, ResumeResponse> ResumeNewNames = new()
@@ -122,13 +128,17 @@ internal static class SequenceOperations
                     + "in use, and then set allSequencesCreated to true.",
         ToCommand = _ => new ResumeNewNamesCommand(),
         ToReply = (_, result) => ToResumeResponse(result),
-        Audit = AuditPolicy.Always,
     };
 
     public static string? ValidateNext(NextRequest request) =>
-        request is { HasSeries: true, HasDate: false }
-            ? "A number of a series needs the date of its document. Send a date such as 2026-12-31."
-            : null;
+        request switch
+        {
+            { HasSeries: true, HasDate: false } =>
+                "A number of a series needs the date of its document. Send a date such as 2026-12-31.",
+            { HasReference: true, HasDate: false } =>
+                "Only a document number can have a reference. Use a sequence with a format, and send a date.",
+            _ => null,
+        };
 
     /// <remarks>A malformed date becomes the default date, which the command's validation rejects.</remarks>
     public static Command ToNextCommand(NextRequest request)
@@ -141,7 +151,8 @@ internal static class SequenceOperations
                 RegisterMapper.ParseDate(request.Date) ?? default,
                 count,
                 key,
-                request.Series
+                request.Series,
+                request.HasReference ? request.Reference : null
             )
             : new NextIdsCommand(request.Name, count, CreateIfMissing: !request.MustExist, key);
     }
@@ -205,18 +216,35 @@ internal static class SequenceOperations
     }
 
     /// <remarks>The command has one text for both fields, and a document number can consist of digits.</remarks>
-    private static OperationError? CheckAdvance(AdvanceSequenceRequest request, IStateView state)
+    private static OperationError? CheckAdvance(string name, bool isAfterNumber, IStateView state)
     {
-        var hasFormat = state.Registers.Summarize(request.Name) is not null;
-        if (hasFormat == request.HasAfterNumber || !state.Sequences.TryGet(request.Name, out _))
+        var hasFormat = state.Registers.Summarize(name) is not null;
+        if (hasFormat == isAfterNumber || !state.Sequences.TryGet(name, out _))
         {
             return null;
         }
 
         var message = hasFormat
-            ? $"The sequence '{request.Name}' has a format. Advance it after a document number, not an ID."
-            : $"The sequence '{request.Name}' has no format. Advance it after an ID, not a document number.";
+            ? $"The sequence '{name}' has a format. Advance it after a document number, not an ID."
+            : $"The sequence '{name}' has no format. Advance it after an ID, not a document number.";
         return new OperationError(FormatMismatch, message);
+    }
+
+    private static AdvanceSequenceCommand ToPreviewedCommand(PreviewAdvanceRequest request) =>
+        new(request.Name, request.HasAfterId ? $"{request.AfterId}" : request.AfterNumber);
+
+    private static OperationResult<AdvanceSequenceResponse> ReadPreview(PreviewAdvanceRequest request, IStateView state)
+    {
+        if (CheckAdvance(request.Name, request.HasAfterNumber, state) is { } mismatch)
+        {
+            return mismatch;
+        }
+
+        var command = ToPreviewedCommand(request);
+        var result = state.Sequences.PreviewAdvance(command.Name, command.AfterNumber);
+        return result.Status == CommandStatus.Ok
+            ? SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>())
+            : CommandErrors.FromResult(result, command);
     }
 
     private static OperationResult<NextResponse> FindKey(string name, string key, IStateView state)

@@ -18,6 +18,7 @@ internal static class SequenceRoutes
             Route(Post, "/v1/sequences/{name}/next", SequenceOperations.Next),
             Route(Get, "/v1/sequences/{name}/keys/{**idempotencyKey}", SequenceOperations.GetIdempotencyKey),
             Route(Post, "/v1/sequences/{name}/advance", SequenceOperations.Advance),
+            Route(Get, "/v1/sequences/{name}/advance/preview", SequenceOperations.PreviewAdvance),
             Route(Post, "/v1/sequences/{name}/resume", SequenceOperations.Resume),
             Route(Post, "/v1/cluster/resume-new-names", SequenceOperations.ResumeNewNames),
         ];

@@ -178,6 +178,11 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
                 denial = catchUpError ?? denial;
             }
 
+            if (denial is { IsDenial: true })
+            {
+                call.Member.SecurityLog.Write(caller.Source, $"{item.RequestCase}", denial.Code, denial.Message);
+            }
+
             if ((denial ?? StreamRequest.Validate(item)) is { } rejection)
             {
                 Reject(request, rejection);

@@ -40,8 +40,8 @@ internal static class SessionErrors
                 new(
                     OrdoErrorCode.KeyReused,
                     $"This idempotency key belongs to {key.Number}, which was requested with another date, "
-                        + "series or count. To retry that request, send it unchanged. For a new document, use a key "
-                        + "that is unique in the whole sequence."
+                        + "series, count or reference. To retry that request, send it unchanged. For a new document, "
+                        + "use a key that is unique in the whole sequence."
                 ),
             CommandStatus.IdempotencyKeyReused => new(
                 OrdoErrorCode.KeyReused,

@@ -55,7 +55,6 @@ internal static class MessageOperations
     {
         Validate = request => TopicOperations.ValidateTopicId(request.HasTopicId, request.TopicId),
         ToCommand = request => new SkipMessageCommand(request.Name, request.Offset, request.TopicId),
-        Audit = AuditPolicy.Always,
     };
 
     /// <summary>Returns how much memory messages hold besides their data and the text of headers.</summary>

@@ -26,7 +26,7 @@ internal static class TopicOperations
             state.Topics.Find(request.Name) is { } topic
                 ? new Topic(ToTopic(topic)) { AlreadyExisted = reply.AlreadyExisted }
                 : reply,
-        Audit = AuditPolicy.Always,
+        IsAdministrative = true,
     };
 
     public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(Permission.Read)
@@ -58,19 +58,16 @@ internal static class TopicOperations
         ),
         ToReply = (request, _) => ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<ExpireTopicKeysRequest, Empty> ExpireKeys = new()
     {
         ToCommand = request => new ExpireTopicKeysCommand(request.Name),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<DeleteTopicRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteTopicCommand(request.Name),
-        Audit = AuditPolicy.Always,
     };
 
     public static readonly CommandOperation<TrimTopicRequest, Topic> Trim = new()
@@ -79,7 +76,6 @@ internal static class TopicOperations
         ToCommand = request => new TrimTopicCommand(request.Name, request.Before, request.TopicId),
         ToReply = (request, _) => ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
-        Audit = AuditPolicy.Always,
     };
 
     /// <summary>Rejects the ID 0 in a write, because the state machine would apply the write to any topic.</summary>

@@ -42,7 +42,7 @@ internal static class TreeMapper
             ? new CreateNode(create.Path, Data: null, IsSequential: true).GetCreatedPath(sequenceNumber)
             : GetPath(operation);
 
-    public static string GetPath(NodeOperation operation) =>
+    private static string GetPath(NodeOperation operation) =>
         operation.Create?.Path ?? operation.Update?.Path ?? operation.Delete?.Path ?? operation.Check?.Path ?? "";
 
     public static NodeResult ToResult(NodeOperation operation, TreeOperationResult result) =>

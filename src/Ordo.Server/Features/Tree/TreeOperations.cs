@@ -47,8 +47,7 @@ internal static class TreeOperations
                 Path = request.Path,
                 Metadata = TreeMapper.ToMetadata(result.GetPayload<UpdatedTree>().Results[0].Stat),
             },
-        Audit = (request, user) =>
-            TreeAudit.Describe(TreeMapper.ToCommand((UpdateNodeAclRequest)request).Operations, user),
+        IsAdministrative = true,
     };
 
     public static readonly ActionOperation<GetNodeRequest, Node> Get = new(Permission.None)
@@ -97,7 +96,6 @@ internal static class TreeOperations
             Authorize = TreeAuthorization.AuthorizeUpdateAsync,
             ToReply = (request, result) =>
                 toReply(getOperations(request).Zip(result.GetPayload<UpdatedTree>().Results, TreeMapper.ToResult)),
-            Audit = (request, user) => TreeAudit.Describe(getOperations((TRequest)request), user),
         };
 
     private static string? ValidatePath(string path) =>

@@ -1,9 +1,7 @@
 using System.Security.Cryptography;
-using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Operations;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -33,7 +31,6 @@ internal static class UserOperations
             Find(request.Name, state).Value is { } user
                 ? new User(user) { AlreadyExisted = reply.AlreadyExisted }
                 : reply,
-        Audit = (request, _) => DescribeWithoutHash(request),
         HasPriority = true,
     };
 
@@ -72,14 +69,12 @@ internal static class UserOperations
         ),
         ToReply = (request, _) => new User { Name = request.Name, Permissions = new() },
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
-        Audit = (request, _) => DescribeWithoutHash(request),
         HasPriority = true,
     };
 
     public static readonly CommandOperation<DeleteUserRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteUserCommand(request.Name),
-        Audit = AuditPolicy.Always,
         HasPriority = true,
     };
 
@@ -90,22 +85,6 @@ internal static class UserOperations
     /// <summary>Returns no bytes if the text is empty or invalid.</summary>
     private static byte[] ParseHash(string text) =>
         text.Length == 2 * SHA256.HashSizeInBytes && text.All(char.IsAsciiHexDigit) ? Convert.FromHexString(text) : [];
-
-    private static AuditSubject DescribeWithoutHash(IMessage request) =>
-        AuditPolicy.Describe(
-            request switch
-            {
-                CreateUserRequest { HasTokenSha256: true } create => new CreateUserRequest(create)
-                {
-                    TokenSha256 = "(new)",
-                },
-                UpdateUserRequest { HasTokenSha256: true } update => new UpdateUserRequest(update)
-                {
-                    TokenSha256 = "(new)",
-                },
-                _ => request,
-            }
-        );
 
     private static OperationResult<User> Find(string name, IStateView state) =>
         state.AccessControl.Users.FirstOrDefault(user => user.Name == name) is { } found

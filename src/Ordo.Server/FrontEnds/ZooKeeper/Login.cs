@@ -1,4 +1,5 @@
 using Ordo.Server.FlowControl;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
@@ -129,6 +130,11 @@ internal sealed class Login(ZooKeeperSession session, PacketTransport transport,
 
     private async Task DenyAsync(RequestHeader header)
     {
+        if (header.Type != OpCode.Ping && Client.Caller.CheckPermission(Permission.None, "") is { } denial)
+        {
+            Client.LogRejection("SignIn", denial);
+        }
+
         // Client libraries ignore an error from these requests, so the client would wait for events that never come.
         if (header.Type is OpCode.SetWatches or OpCode.SetWatches2)
         {

@@ -35,6 +35,11 @@ internal sealed class ReadExecutor(
                 : TryRead(read, services.Host.TreeFeed.Current, requestBytes);
             if (outcome is var (position, error))
             {
+                if (error == ZooKeeperError.NoAuth && read is NodeRead denied)
+                {
+                    session.Client.LogDeniedRead("GetNode", denied.Path);
+                }
+
                 await sender.SendReplyAsync(xid, position, error);
                 return;
             }

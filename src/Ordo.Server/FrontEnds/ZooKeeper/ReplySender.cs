@@ -1,3 +1,6 @@
+using Ordo.Server.Features;
+using Ordo.StateMachine;
+
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Sends a connection's replies and watch events in the order that ZooKeeper guarantees.</summary>
@@ -97,6 +100,20 @@ internal sealed class ReplySender(
         await SendPacketAsync(xid, (long)_lastZxid, error, Body);
     }
 
+    /// <summary>Sends the result of a write. It logs a denial, and any failure to change an ACL.</summary>
+    public ValueTask SendWriteReplyAsync(int xid, ulong position, WriteRequest write, in CommandResult result)
+    {
+        var error = write.WriteReply(Body, result);
+        var isFailedAclChange = error != ZooKeeperError.Ok && write.Operations is [SetNodeAcl];
+        if (isFailedAclChange || result.Status == CommandStatus.NodeAccessDenied)
+        {
+            var command = new UpdateTreeCommand(write.Operations, events.Client.Identity, LeaseId: 0);
+            events.Client.LogRejection("Commit", CommandErrors.FromResult(result, command));
+        }
+
+        return SendReplyAsync(xid, position, error);
+    }
+
     /// <summary>Sends a reply that shows nothing of the tree, and therefore does not advance the zxid.</summary>
     public async ValueTask SendEmptyReplyAsync(int xid, ZooKeeperError error)
     {
@@ -127,7 +144,7 @@ internal sealed class ReplySender(
             throw new DisconnectException(failure.Reason);
         }
 
-        await SendReplyAsync(write.Xid, outcome.Position, write.Request.WriteReply(Body, outcome.Result));
+        await SendWriteReplyAsync(write.Xid, outcome.Position, write.Request, outcome.Result);
         _pendingWrites.Dequeue();
         _pendingWriteBytes -= write.MemoryBytes;
         memory.Release(write);

@@ -27,6 +27,7 @@ internal sealed class WatchRequests(WatchedTree tree, EventQueue watcher)
 
         if (!await watcher.Client.IsPermittedAsync(access => access.MayReadStat(path)))
         {
+            watcher.Client.LogDeniedRead("WatchNode", path);
             return (0, ZooKeeperError.NoAuth);
         }
 

@@ -1,11 +1,9 @@
-using Ordo.Server.Features;
-using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
-/// <summary>Authorizes, submits and audits the writes of a connection.</summary>
+/// <summary>Authorizes and submits the writes of a connection.</summary>
 internal sealed class WriteExecutor(
     MemberHost host,
     ZooKeeperSession session,
@@ -19,12 +17,6 @@ internal sealed class WriteExecutor(
 
     /// <summary>The estimated memory of an operation, its result and its reply, without paths and data.</summary>
     private const int OperationBytes = 192;
-
-    /// <summary>How much may wait for the audit log before the connection stops reading.</summary>
-    private const int MaxPendingAuditBytes = 128 * 1024;
-
-    private readonly Queue<(Task Task, long Bytes)> _pendingAudits = [];
-    private long _pendingAuditBytes;
 
     private ZooKeeperClient Client => session.Client;
 
@@ -56,7 +48,6 @@ internal sealed class WriteExecutor(
         await slots.WaitAsync(Client.Disconnected);
         var pending = new PendingWrite(header.Xid, write, memory.KeepForWrite(), slots);
         host.TrySubmit(pending, Client.Caller.Principal, command, session: null, session.Timeout);
-        await StartAuditAsync(write, pending.Task, bytes);
         await sender.AddPendingWriteAsync(pending);
     }
 
@@ -73,37 +64,7 @@ internal sealed class WriteExecutor(
             return false;
         }
 
-        await StartAuditAsync(write, Task.FromResult(new CommandOutcome(denial, null)), memory.CurrentBytes);
-        await sender.SendReplyAsync(xid, host.TreeFeed.Current.Position, write.WriteReply(sender.Body, denial));
+        await sender.SendWriteReplyAsync(xid, host.TreeFeed.Current.Position, write, denial);
         return true;
-    }
-
-    private async ValueTask StartAuditAsync(WriteRequest write, Task<CommandOutcome> outcome, long bytes)
-    {
-        if (TreeAudit.Describe(write.Operations, Client.Caller.LastKnownUser) is { } subject)
-        {
-            _pendingAudits.Enqueue((AuditAsync(write, outcome, subject), bytes));
-            _pendingAuditBytes += bytes;
-        }
-
-        while (_pendingAuditBytes > MaxPendingAuditBytes)
-        {
-            var oldest = _pendingAudits.Dequeue();
-            _pendingAuditBytes -= oldest.Bytes;
-            await oldest.Task;
-        }
-    }
-
-    /// <summary>Records a write once its outcome is known, even if the client has disconnected by then.</summary>
-    private async Task AuditAsync(WriteRequest write, Task<CommandOutcome> outcome, AuditSubject subject)
-    {
-        var command = new UpdateTreeCommand(write.Operations, Client.Identity, session.Id);
-        var error = await outcome switch
-        {
-            { Failure: { } failure } => OperationError.From(failure),
-            { Result.Status: CommandStatus.Ok } => null,
-            { Result: var result } => CommandErrors.FromResult(result, command),
-        };
-        await host.AuditLog.WriteAsync(Client.Caller, TreeOperations.Commit, subject, error);
     }
 }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Ordo.Server.Access;
 using Ordo.Server.Features;
 using Ordo.Server.FlowControl;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
@@ -108,6 +109,12 @@ internal sealed class ZooKeeperClient : IDisposable
         return isPermitted(GetAccess());
     }
 
+    public void LogRejection(string action, OperationError error) =>
+        _services.Host.SecurityLog.Write(Caller.Source, action, error.Code, error.Message);
+
+    public void LogDeniedRead(string action, string path) =>
+        LogRejection(action, TreeErrors.FromRead(CommandStatus.NodeAccessDenied, path));
+
     /// <summary>Adds the credentials of an auth request. Returns false if they are rejected.</summary>
     /// <remarks>
     /// ZooKeeper accepts every digest password, and compares it with ACLs later. So does Ordo, with one exception. If
@@ -140,6 +147,8 @@ internal sealed class ZooKeeperClient : IDisposable
 
             if (error is not null || caller.User?.Name != userName)
             {
+                var reason = $"The password is not the token of the user '{userName}'.";
+                _services.Host.SecurityLog.Write(caller.Source, "SignIn", OrdoErrorCode.Unauthenticated, reason);
                 return false;
             }
 

@@ -112,6 +112,7 @@ internal sealed class ZooKeeperConnection : IAsyncDisposable
         {
             await _transport.SkipAsync(header.BodyBytes);
             await _session.EnsureRenewedAsync();
+            _client.LogRejection("Other", new(OrdoErrorCode.Forbidden, "The user may not send such a large request."));
             await _sender.SendEmptyReplyAsync(header.Xid, ZooKeeperError.NoAuth);
             return true;
         }

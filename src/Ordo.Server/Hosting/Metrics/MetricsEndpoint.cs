@@ -22,7 +22,8 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
 
     private async Task HandleAsync(HttpContext context)
     {
-        if (context.GetCaller() is not { MaySeeOtherUsers: false } caller)
+        var caller = context.GetCaller();
+        if (caller.MaySeeOtherUsers && MayRead(caller, StateMachine.AuditRules.TopicName))
         {
             await exporter(context);
             return;
@@ -36,7 +37,7 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
         await exporter(context);
         context.Response.Body = originalBody;
         var text = Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length));
-        var withoutUsers = HideUserNames(text, caller.User?.Name);
+        var withoutUsers = caller.MaySeeOtherUsers ? text : HideUserNames(text, caller.User?.Name);
         Encoding.UTF8.GetBytes(HideConsumerNames(withoutUsers, caller), context.Response.BodyWriter);
     }
 
@@ -59,7 +60,7 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
             .Replace(metrics, labels =>
             {
                 var topic = labels.Groups["topic"].Value;
-                if (caller.CheckPermission(StateMachine.Permission.Read, topic) is null)
+                if (MayRead(caller, topic))
                 {
                     return labels.Value;
                 }
@@ -67,6 +68,9 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
                 var consumer = member.Consumers.GetPseudonym(topic, labels.Groups["consumer"].Value);
                 return $"consumer=\"{consumer}\",topic=\"{member.Consumers.GetPseudonym(topic, topic)}\"";
             });
+
+    private static bool MayRead(Caller caller, string topic) =>
+        caller.CheckPermission(StateMachine.Permission.Read, topic) is null;
 
     [GeneratedRegex("consumer=\"(?<consumer>[^\"]+)\",topic=\"(?<topic>[^\"]+)\"")]
     private static partial Regex ConsumerLabelsRegex();

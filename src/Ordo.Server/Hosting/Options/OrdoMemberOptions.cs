@@ -181,10 +181,18 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting(SettingKeys.EtcdInsecure)]
     internal bool AllowsInsecureEtcd { get; set; }
 
-    /// <summary>The lowest level that is logged. <c>Information</c> includes role changes and the audit log.</summary>
+    /// <summary>The lowest level that is logged. <c>Information</c> includes role changes and rejections.</summary>
     [Setting("log:level", Scope = SettingScope.Standalone)]
     [OneOf("Trace", "Debug", "Information", "Warning", "Error", "None")]
     internal LogLevel LogLevel { get; set; } = LogLevel.Information;
+
+    /// <summary>Whether each log entry is a line of text or a JSON object on one line.</summary>
+    [Setting("log:format", Scope = SettingScope.Standalone), OneOf("text", "json")]
+    internal string LogFormat
+    {
+        get;
+        set => field = value.ToLowerInvariant();
+    } = "text";
 
     /// <summary>
     /// The text before a setting's key in messages: <c>--</c> for <c>ordo serve</c>, and <c>Ordo:</c> when embedded.

@@ -95,6 +95,7 @@ internal sealed record ClusterStatus(
                 AppliedIndex = info.AppliedIndex.Value,
                 EstimatedAppliedIndex = info.AppliedIndex.Value,
                 FlushTime = info.FlushTime,
+                Host = info.Host,
                 ReportedProblem = info.Problem,
                 SnapshotTransfer = info.SnapshotTransfer,
             };
@@ -114,6 +115,7 @@ internal sealed record ClusterStatus(
             AppliedIndex = status.AppliedIndex.Value,
             EstimatedAppliedIndex = status.AppliedIndex.Value + progressSinceStatus,
             FlushTime = status.FlushTime,
+            Host = status.Host,
             ReportedProblem = status.Problem,
             SnapshotTransfer = isReachable ? status.SnapshotTransfer : null,
         };
@@ -209,4 +211,6 @@ internal sealed record ClusterMemberInfo(
 
     /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
     public SnapshotTransferProgress? SnapshotTransfer { get; init; }
+
+    public HostStatus Host { get; init; }
 }

@@ -84,7 +84,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         Meter.CreateObservableGauge(
             "ordo.backup.confirmed",
-            () => Volatile.Read(ref _backupConfirmedAt),
+            () => BackupConfirmedAt,
             "s",
             "When a client last confirmed a stored backup to this process, in Unix seconds, or 0."
         );
@@ -139,6 +139,9 @@ internal sealed class MemberMetrics : IDisposable
     public FeatureMetrics Features { get; } = new();
 
     public ConsumerMetrics Consumers { get; }
+
+    /// <summary>When a client last confirmed a backup, in Unix seconds, or 0.</summary>
+    public long BackupConfirmedAt => Volatile.Read(ref _backupConfirmedAt);
 
     public void RecordBackup(DateTimeOffset time) => Volatile.Write(ref _backupConfirmedAt, time.ToUnixTimeSeconds());
 

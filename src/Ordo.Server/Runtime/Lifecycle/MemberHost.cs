@@ -66,7 +66,7 @@ internal sealed class MemberHost : IAsyncDisposable
         AddStateListener(TreeHistory);
         AddStateListener(TreeFeed);
         AddStateListener(LeaseCountdown);
-        AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, Clock);
+        SecurityLog = new SecurityLog(loggerFactory.CreateLogger(SecurityLog.Category), Clock);
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _readiness = new SharedRead<Readiness>(ProbeReadinessAsync);
@@ -104,7 +104,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public LeaseCountdown LeaseCountdown { get; }
 
-    public AuditLog AuditLog { get; }
+    public SecurityLog SecurityLog { get; }
 
     /// <summary>
     /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
@@ -296,6 +296,8 @@ internal sealed class MemberHost : IAsyncDisposable
     /// Returns why the member rejects requests. Call this method only when the member is not running.
     /// </summary>
     public string GetNotRunningReason() => _gateway.GetRejection() ?? Member.StoppingMessage;
+
+    public void ReportStatus(HostStatus status) => _gateway.Post(new HostStatusInput(status));
 
     public async Task<ClusterStatus> GetClusterStatusAsync() => CreateClusterStatus(await _gateway.GetInfoAsync());
 

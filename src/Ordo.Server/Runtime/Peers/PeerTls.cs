@@ -21,17 +21,30 @@ internal sealed record MemberCertificates(
     /// Whether the client must present a member certificate. If false, it may present any certificate from the
     /// cluster's CA, or none.
     /// </param>
-    public SslServerAuthenticationOptions CreateTlsServerOptions(bool requireMember) =>
+    /// <param name="onRejected">Receives the subject of a certificate that is not accepted.</param>
+    public SslServerAuthenticationOptions CreateTlsServerOptions(bool requireMember, Action<string>? onRejected = null) =>
         new()
         {
             ServerCertificateContext = OwnCertificate,
             ClientCertificateRequired = CaCertificates.Count > 0,
             CertificateChainPolicy = CaCertificates.Count > 0 ? CreateChainPolicy() : null,
             RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
-                certificate is null
-                    ? !requireMember
-                    : errors == SslPolicyErrors.None
-                        && (!requireMember || HasServerAuthUsage((X509Certificate2)certificate)),
+            {
+                if (certificate is null)
+                {
+                    return !requireMember;
+                }
+
+                var isAccepted =
+                    errors == SslPolicyErrors.None
+                    && (!requireMember || HasServerAuthUsage((X509Certificate2)certificate));
+                if (!isAccepted)
+                {
+                    onRejected?.Invoke(certificate.Subject);
+                }
+
+                return isAccepted;
+            },
         };
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -118,7 +119,7 @@ internal static class DataDirectories
             }
             else if (entry.Kind == EntryKind.ConfigurationChange)
             {
-                state.ApplyClusterConfiguration(entry.Command.Span);
+                ClusterConfigurationCodec.ApplyLogEntry(state, entry.Command.Span);
             }
         }
 

@@ -85,7 +85,10 @@ internal static class QuotaAdvice
 
     private static string DescribeMostKeys(QuotaStatus quota)
     {
-        if (quota.LargestResource == QuotaResource.Messages || quota.MostKeys is not var (scope, count))
+        if (
+            quota.LargestResource is QuotaResource.Messages or QuotaResource.Audit
+            || quota.MostKeys is not var (scope, count)
+        )
         {
             return "";
         }
@@ -106,7 +109,7 @@ internal static class QuotaAdvice
 
     /// <remarks>Expiring keys is the quickest way to free disk space, even if registers take more of it.</remarks>
     private static string GetRemedy(BudgetKind kind, QuotaResource largest) =>
-        kind == BudgetKind.Disk && largest != QuotaResource.Messages
+        kind == BudgetKind.Disk && largest is not (QuotaResource.Messages or QuotaResource.Audit)
             ? "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME', raise quotas:diskBytes, "
                 + "or delete old periods with 'ordo seq trim NAME --through PERIOD'."
             : GetRemedy(largest);
@@ -126,6 +129,8 @@ internal static class QuotaAdvice
             QuotaResource.Leases => "End unused leases with 'ordo lease revoke ID'.",
             QuotaResource.Locks => "Release some of the locks that 'ordo lock list' shows.",
             QuotaResource.Tree => "Delete unused nodes with 'ordo node delete PATH'.",
+            QuotaResource.Audit => "Raise the budget, or delete old audit records "
+                + $"with 'ordo topic update {AuditRules.TopicName} --max-age DURATION'.",
             _ => throw new UnreachableException(),
         };
 
@@ -143,6 +148,7 @@ internal static class QuotaAdvice
             QuotaResource.Leases => "leases",
             QuotaResource.Locks => "lock holders and waiters",
             QuotaResource.Tree => "tree nodes",
+            QuotaResource.Audit => "audit records",
             _ => throw new UnreachableException(),
         };
 

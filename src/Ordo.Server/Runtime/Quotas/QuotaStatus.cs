@@ -62,6 +62,7 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
                 or QuotaKind.Keys
                 or QuotaKind.Registers
                 or QuotaKind.Messages
+                or QuotaKind.Audit
             ? BudgetKind.Disk
             : BudgetKind.Memory;
 

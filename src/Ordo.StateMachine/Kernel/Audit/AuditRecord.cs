@@ -3,6 +3,7 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Linq;
 using System.Text.Json;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -20,6 +21,24 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
     /// <summary>The offset in the audit topic, or 0 if the record is not stored yet.</summary>
     public long Offset { get; init; }
 
+    /// <summary>Encodes the record that a log entry carries, if it has one.</summary>
+    public static void Write(ByteWriter writer, AuditRecord? record) =>
+        writer.WriteLengthPrefixedBytes(record is null ? [] : record.ToJson().Span);
+
+    public static AuditRecord? Read(ref ByteReader reader)
+    {
+        var json = reader.ReadLengthPrefixedBytes();
+        try
+        {
+            return json.IsEmpty ? null : FromJson(json.ToArray(), offset: 0);
+        }
+        catch (HistoryReadException)
+        {
+            reader.MarkFailed();
+            return null;
+        }
+    }
+
     /// <exception cref="HistoryReadException">The bytes are not a record.</exception>
     internal static AuditRecord FromJson(ReadOnlyMemory<byte> json, long offset)
     {
@@ -35,7 +54,7 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
             )
             {
                 User = root.GetProperty("user").ToString(),
-                TimeMs = root.GetProperty("time").GetDateTimeOffset().ToUnixTimeMilliseconds(),
+                TimeMs = TimestampFormat.Parse(root.GetProperty("time").GetString()) ?? throw new FormatException(),
                 Offset = offset,
             };
         }
@@ -55,7 +74,7 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer);
         json.WriteStartObject();
-        json.WriteString("time", DateTimeOffset.FromUnixTimeMilliseconds(TimeMs).UtcDateTime);
+        json.WriteString("time", TimestampFormat.Format(TimeMs));
         json.WriteString("user", User);
         json.WriteString("action", Action);
         json.WriteString("name", Name);

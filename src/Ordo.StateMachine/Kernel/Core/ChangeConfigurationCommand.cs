@@ -10,11 +10,16 @@ namespace Ordo.StateMachine;
 /// </remarks>
 /// <param name="PreviousHash">The hash of the <see cref="OrdoState.EncodedClusterConfiguration"/> to replace.</param>
 /// <param name="Configuration">The encoded new configuration.</param>
-public sealed record ChangeConfigurationCommand(ulong PreviousHash, ReadOnlyMemory<byte> Configuration) : Command
+/// <param name="Record">Describes the change in the audit log, or null if it leaves no record.</param>
+public sealed record ChangeConfigurationCommand(
+    ulong PreviousHash,
+    ReadOnlyMemory<byte> Configuration,
+    AuditRecord? Record = null
+) : Command
 {
     internal static CommandDefinition<ChangeConfigurationCommand> Definition { get; } =
         new(kind: 34, Permission.Admin, static (_, ref reader) =>
-            new(reader.ReadUInt64(), reader.ReadLengthPrefixedBytes().ToArray())
+            new(reader.ReadUInt64(), reader.ReadLengthPrefixedBytes().ToArray(), AuditRecord.Read(ref reader))
         );
 
     public override long PayloadSizeBytes => Configuration.Length;
@@ -31,5 +36,6 @@ public sealed record ChangeConfigurationCommand(ulong PreviousHash, ReadOnlyMemo
     {
         writer.WriteUInt64(PreviousHash);
         writer.WriteLengthPrefixedBytes(Configuration.Span);
+        AuditRecord.Write(writer, Record);
     }
 }

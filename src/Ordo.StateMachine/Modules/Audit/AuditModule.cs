@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>Appends a record to the audit topic for each administrative change, and finds records by name.</summary>
 /// <remarks>The topic holds all the state. Its index has an item for each record, whose value is the action.</remarks>
-internal sealed class AuditModule(ModuleServices services, TopicTable topics) : StateModule, IAuditor, IAuditView
+internal sealed class AuditModule(ModuleServices services, TopicTable topics, LeaseTable leases) : StateModule, IAuditor, IAuditView
 {
     // A page is read on the event loop, so its work is limited.
     private const int MaxReadsPerPage = 100;
@@ -49,7 +49,10 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics) : 
 
         if (CheckQuota(record, context.User) is { } rejection)
         {
-            return rejection;
+            // A rejected write still takes its place in its connection, or the next one would be out of order.
+            return decoded is UpdateTreeCommand { LeaseId: not 0 } update
+                ? leases.AcceptWrite(update.LeaseId, update.ConnectionWrite, context) ?? rejection
+                : rejection;
         }
 
         var hashBefore = services.Tracker.ContentHash;
@@ -66,7 +69,15 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics) : 
     {
         var topic = topics.GetOrCreateAuditTopic(context);
         var publish = new PublishCommand(AuditRules.TopicName, [new(record.ToJson(), "application/json")]);
-        topics.Append(topic, PublishFields.Of(publish), context with { WallClockMs = record.TimeMs });
+
+        // A restore or a change of the members does not advance the cluster time, which can therefore be far behind.
+        // A record whose age counted from that time would expire early.
+        context = context with
+        {
+            ClusterTimeMs = Math.Max(context.ClusterTimeMs, record.TimeMs),
+            WallClockMs = record.TimeMs,
+        };
+        topics.Append(topic, PublishFields.Of(publish), context);
         var action = Encoding.ASCII.GetBytes(record.Action);
         topic.Messages.IndexLastMessage(GetIndexKey(record.Name), action, context.OwnerUserId);
     }

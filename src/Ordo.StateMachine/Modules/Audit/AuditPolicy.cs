@@ -32,8 +32,7 @@ internal static class AuditPolicy
     /// <param name="context">See <see cref="StateModule.OnRestore"/>.</param>
     public static AuditRecord DescribeRestore(CommandContext context)
     {
-        var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(context.ClusterTimeMs);
-        var record = Record("cluster.restore", "", ("backupTime", $"{backupTime:s}Z"));
+        var record = Record("cluster.restore", "", ("backupTime", TimestampFormat.Format(context.ClusterTimeMs)));
         return record with { TimeMs = context.WallClockMs };
     }
 
@@ -215,6 +214,7 @@ internal static class AuditPolicy
         {
             SetAutoCreateCommand update => Record("cluster.update", "", ("autoCreate", update.IsEnabled)),
             RaiseFeatureLevelCommand raise => Record("cluster.update", "", ("featureLevel", raise.TargetLevel)),
+            ChangeConfigurationCommand change => change.Record,
             ResumeNewNamesCommand => Record("cluster.resume", ""),
             DeleteLockReservationsCommand delete => Record("lock.delete-reservations", delete.LockName),
             RevokeLeaseCommand revoke => Record("lease.revoke", $"{revoke.LeaseId}"),

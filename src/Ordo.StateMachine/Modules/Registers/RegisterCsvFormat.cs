@@ -10,12 +10,14 @@ namespace Ordo.StateMachine;
 /// <param name="HasByteOrderMark">Whether the file starts with the mark by which Excel recognizes UTF-8.</param>
 public readonly record struct RegisterCsvFormat(bool UsesSemicolons, bool HasByteOrderMark)
 {
+    private const string Columns =
+        "number,period,id,date,createdAt,idempotencyKey,voidedAt,voidReason,"
+        + "kind,lastNumber,reference,createdBy,reason,voidedBy";
+
     private static readonly SearchValues<char> CharactersThatNeedQuotes = SearchValues.Create(",;\t\"\n\r");
 
     /// <summary>The start of the file, up to and including the first line break.</summary>
-    public string Header =>
-        (HasByteOrderMark ? "\uFEFF" : "")
-        + FormatLine(["number", "period", "id", "date", "issuedAt", "idempotencyKey", "voidedAt", "voidReason"]);
+    public string Header => (HasByteOrderMark ? "\uFEFF" : "") + FormatLine(Columns.Split(','));
 
     /// <summary>Formats one line. Text that a spreadsheet could evaluate as a formula is escaped.</summary>
     public string FormatLine(IEnumerable<string?> fields) =>

@@ -1,4 +1,3 @@
-using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -21,7 +20,7 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
 
     public CommandResult AccountFor(IReadOnlyList<string> numbers, long backupTimeMs, CommandContext context)
     {
-        var reason = $"In use, but missing from the backup of {DateTimeOffset.FromUnixTimeMilliseconds(backupTimeMs):s}Z.";
+        var reason = $"In use, but missing from the backup of {TimestampFormat.Format(backupTimeMs)}.";
         return table.AddRanges(register, numbers, RegisterEntryKind.Restored, reason, context);
     }
 

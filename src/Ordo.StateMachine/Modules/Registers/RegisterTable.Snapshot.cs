@@ -105,6 +105,7 @@ internal sealed partial class RegisterTable
             && register.FormatRows.Count > 0
             && rule.IsPeriodStartDate(row.PeriodStartDate)
             && (row.LastDocumentDate == default || rule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate))
+            && (!row.HasIssuedNumbers || rule.IsInPeriod(row.FirstNumberDate, row.PeriodStartDate))
             && (!row.HasIssuedNumbers || rule.IsInPeriod(row.LastNumberDate, row.PeriodStartDate))
             && register.Series.Contains(row.Series)
             && !(register.HasSeries && row is { Series: "", HasIssuedNumbers: true })

@@ -62,6 +62,8 @@ async Task CallSequencesAsync()
     await ids.PatchAsync(new() { KeyRetention = "1h" });
     Assert.Equal("3600s", (await ids.GetAsync()).KeyRetention);
     Assert.False((await ids.Advance.PostAsync(new() { AfterId = keyed.Last })).Changed);
+    var skip = await ids.Advance.Preview.GetAsync(request => request.QueryParameters.AfterId = keyed.Last + 5);
+    Assert.Equal(5, skip.SkippedCount);
     await ids.Resume.PostAsync(new() { Used = new() { Numbers = [$"{keyed.Last}"] } });
     await api.Cluster.ResumeNewNames.PostAsync(new() { AllSequencesCreated = true });
 
@@ -90,6 +92,9 @@ async Task CallRegistersAsync()
     await invoices.Void.PostAsync(new() { Number = issued.Number, Reason = "Typo" });
     var page = await invoices.Register.GetAsync();
     var period = page.Entries.Single().Period;
+    Assert.Equal(1, (await invoices.Periods[period].GetAsync()).Counters.Single().VoidedCount);
+    var history = await api.Audit.GetAsync(request => request.QueryParameters.Name = "invoices");
+    Assert.Equal("number.void", history.Records.Last().Action);
     await invoices.Periods[period].Close.PostAsync();
     Assert.NotNull((await invoices.GetAsync()).Register.Periods.Single().ClosedAt);
     await invoices.Periods[period].Reopen.PostAsync();

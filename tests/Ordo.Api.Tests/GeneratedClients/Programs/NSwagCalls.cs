@@ -54,6 +54,7 @@ async Task CallSequencesAsync()
     Assert.False(
         (await api.AdvanceSequenceAsync("ids", null, null, null, null, new() { AfterId = keyed.Last })).Changed
     );
+    Assert.Equal(5, (await api.PreviewAdvanceAsync("ids", null, afterId: keyed.Last + 5, null)).SkippedCount);
     await api.ResumeSequenceAsync(
         "ids",
         null,
@@ -103,9 +104,14 @@ async Task CallRegistersAsync()
         null,
         null,
         null,
+        null,
+        null,
         null
     );
     var period = page.Entries.Single().Period;
+    Assert.Equal(1, (await api.GetPeriodAsync("invoices", period, null)).Counters.Single().VoidedCount);
+    var history = await api.ListAuditRecordsAsync(null, null, name: "invoices", null, null, null, null);
+    Assert.Equal("Typo", history.Records.Last().Details["reason"]);
     await api.ClosePeriodAsync("invoices", period, null, null, null, null);
     Assert.NotNull((await api.GetSequenceAsync("invoices", null)).Register.Periods.Single().ClosedAt);
     await api.ReopenPeriodAsync("invoices", period, null, null, null, null);

@@ -3,6 +3,7 @@
 import sys
 
 import grpc
+from ordo.v1 import audit_pb2, audit_pb2_grpc
 from ordo.v1 import cluster_pb2, cluster_pb2_grpc
 from ordo.v1 import consumers_pb2, consumers_pb2_grpc
 from ordo.v1 import leases_pb2, leases_pb2_grpc
@@ -37,6 +38,10 @@ registers = registers_pb2_grpc.RegisterServiceStub(channel)
 registers.VoidNumber(registers_pb2.VoidNumberRequest(name="invoices", number=issued.number, reason="Typo"))
 parts = registers.ListEntries(registers_pb2.ListEntriesRequest(name="invoices"))
 assert [entry.void_reason for part in parts for entry in part.entries] == ["Typo"]
+
+audit = audit_pb2_grpc.AuditServiceStub(channel)
+history = audit.ListAuditRecords(audit_pb2.ListAuditRecordsRequest(name="invoices"))
+assert history.records[-1].details["reason"] == "Typo"
 
 sessions = sessions_pb2_grpc.SessionServiceStub(channel)
 session = sessions.CreateSession(sessions_pb2.CreateSessionRequest())

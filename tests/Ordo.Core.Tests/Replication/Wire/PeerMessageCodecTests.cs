@@ -46,6 +46,7 @@ public sealed class PeerMessageCodecTests
                 IsAwaitingRepair = true,
                 Term = new Term(4),
                 SnapshotTransfer = new SnapshotTransferProgress(1, 2),
+                Host = new HostStatus(FreeDiskBytes: 0, BackupConfirmedAt: 7, CertificateExpiresAt: 8),
             },
             new ForwardedMembershipRequest(
                 7,

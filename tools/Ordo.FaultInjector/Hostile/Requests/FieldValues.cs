@@ -9,7 +9,8 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
     public const string Date = "2026-01-01";
 
     private readonly bool _usesRegister =
-        ContainsAny(target, "register", "preview", "void", "period", "format", "afterNumber")
+        ContainsAny(target, "register", "void", "period", "format", "afterNumber")
+        || (ContainsAny(target, "preview") && !ContainsAny(target, "afterId"))
         || (ContainsAny(target, "sequence") && ContainsAny(target, "trim"))
         || (mutation.UsesRegister && ContainsAny(target, "sequence", "next"));
 
@@ -92,6 +93,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
             "period" when ContainsAny(target, "period") => "all",
             "throughPeriod" => "all",
             "reason" => "hostile",
+            "reference" when ContainsAny(target, "next") => _usesRegister ? "hostile" : null,
             "afterNumber" => _usesRegister ? "1" : null,
             "scheme" => "world",
             "id" => "anyone",

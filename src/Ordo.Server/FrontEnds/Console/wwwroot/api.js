@@ -71,6 +71,17 @@ export const withTimeout = (signal, ms = readTimeoutMs) => AbortSignal.any([sign
 export const get = async (path, query, signal) =>
   readJson(await request('GET', path, { query, signal: withTimeout(signal) }));
 
+/** Reads the pages of the list in `field`, up to `maxCount` items. A page can be empty even if more follow. */
+export async function getList(path, field, query, maxCount, signal) {
+  const items = [];
+  let page;
+  do {
+    page = await get(path, { ...query, after: page?.nextAfter, limit: Math.min(maxCount + 1, 1000) }, signal);
+    items.push(...page[field]);
+  } while (page.nextAfter && items.length <= maxCount);
+  return { items: items.slice(0, maxCount), isTruncated: items.length > maxCount };
+}
+
 /** Sends a write with an optional JSON body, and returns the JSON of the response. */
 export async function send(method, path, json) {
   const content = json && { body: JSON.stringify(json), headers: { 'Content-Type': 'application/json' } };

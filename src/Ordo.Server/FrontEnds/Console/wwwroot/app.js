@@ -11,6 +11,7 @@ import { Lock, Locks } from './views/locks.js';
 import { getHealth } from './views/members.js';
 import { Overview } from './views/overview.js';
 import { Register } from './views/register.js';
+import { Report } from './views/report.js';
 import { Sequence, Sequences, suspensionWarning } from './views/sequences.js';
 import { Topic, Topics } from './views/topics.js';
 import { Tree } from './views/tree.js';
@@ -29,9 +30,12 @@ const sections = [
   { id: 'users', title: 'Users', List: Users, isOffered: permissions => permissions.isClusterAdmin },
 ];
 
-/** A sequence is at #/sequences/NAME, and its register is at #/sequences/NAME/register. */
+/** A sequence is at #/sequences/NAME. Below that are /register and /report?period=PERIOD. */
 function SequenceItem(props) {
   const [name, part] = props.name.split('/');
+  if (part === 'report') {
+    return html`<${Report} name=${name} period=${props.query.period ?? ''} />`;
+  }
   return part === 'register' ? html`<${Register} ...${props} name=${name} />` : html`<${Sequence} ...${props} />`;
 }
 
@@ -78,7 +82,8 @@ function SignIn({ error }) {
 
 function Console({ permissions }) {
   const { segments, query } = useRoute();
-  const [id = 'overview', ...rest] = segments;
+  const home = !permissions.isClusterAdmin && mayReadNames(permissions) ? 'sequences' : 'overview';
+  const [id = home, ...rest] = segments;
   const name = rest.join('/');
   const cluster = useQuery(signal => get('v1/cluster', {}, withTimeout(signal, 4000)), [], 1000);
   const offered = sections.filter(section => section.isOffered(permissions));

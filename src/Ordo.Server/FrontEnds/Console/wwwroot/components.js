@@ -124,5 +124,18 @@ export function filter(label, parameter, choices, query) {
   `;
 }
 
+/** A labeled input that keeps its value in a parameter of the URL. */
+export function InputFilter({ label, type = 'text', parameter, query }) {
+  const input = useRef();
+  const value = query[parameter] ?? '';
+  useLayoutEffect(() => {
+    if (input.current.value !== value) {
+      input.current.value = value;
+    }
+  }, [value]);
+  const apply = () => location.replace(linkWith({ [parameter]: input.current.value, after: '' }));
+  return html`<label>${label} <input type=${type} ref=${input} onChange=${apply} /></label>`;
+}
+
 /** Renders [value, text] pairs for a select element. */
 export const options = choices => choices.map(([value, text]) => html`<option value=${value}>${text}</option>`);

@@ -18,7 +18,8 @@ let noticeTimer;
  * @param action.submitText The label of the button.
  * @param action.isCancelable Whether the action only reads, so that closing the dialog may abort it.
  * @param action.run Receives the values and { signal, showProgress }. If it returns a string, the dialog closes and
- *   the string appears as a notice. Other content replaces the form. An error leaves the form as it is.
+ *   the string appears as a notice. Other content replaces the form. An error leaves the form as it is. It may also
+ *   open the dialog of a next step, which replaces this one.
  */
 export function openDialog(action) {
   render(html`<${ActionDialog} key=${action} ...${action} />`, container);

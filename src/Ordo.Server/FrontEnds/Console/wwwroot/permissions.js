@@ -3,12 +3,18 @@ const levels = ['read', 'write', 'admin'];
 const isPath = prefix => prefix.startsWith('/');
 const isName = prefix => !prefix.includes('/');
 
+export const isAuditName = name => name.startsWith('__audit');
+
 /**
  * A name prefix matches any continuation. Paths and consumers match whole segments, so /app does not match /apple, and
- * orders/billing does not match orders/billing2.
+ * orders/billing does not match orders/billing2. A shorter prefix, such as the empty one, does not reach the audit log.
  */
-const matches = (prefix, name) =>
-  isName(prefix) || prefix.endsWith('/') ? name.startsWith(prefix) : `${name}/`.startsWith(`${prefix}/`);
+function matches(prefix, name) {
+  if (isAuditName(name) && !isAuditName(prefix)) {
+    return false;
+  }
+  return isName(prefix) || prefix.endsWith('/') ? name.startsWith(prefix) : `${name}/`.startsWith(`${prefix}/`);
+}
 
 /** What the signed-in user may do. This only decides what the console offers. The cluster checks every request. */
 export class Permissions {
@@ -19,11 +25,11 @@ export class Permissions {
   }
 
   get isClusterAdmin() {
-    return this.has('admin', '');
+    return this.grants.admin.includes('');
   }
 
   has(level, name) {
-    return this.#prefixes(level).some(prefix => matches(prefix, name));
+    return this.isClusterAdmin || this.#prefixes(level).some(prefix => matches(prefix, name));
   }
 
   /** The prefixes of the sequences, topics and locks on which the user has a permission. */

@@ -74,7 +74,6 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
                 Json.WriteNull(field.JsonName);
                 break;
             case null:
-            case Protocol.V1.SessionRequest: // Only the audit log writes requests, and a session means nothing there.
             case Enum when (int)value == 0:
             case IList { Count: 0 } when ApiJson.IsAbsentIfEmpty(field):
                 break;

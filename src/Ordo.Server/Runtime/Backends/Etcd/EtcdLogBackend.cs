@@ -228,7 +228,10 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         ClusterConfigurationCodec.WriteLogEntry(encoded, proposal.Configuration);
         var input = new SubmitCommandInput(
             proposal,
-            ChangeConfigurationCommand.Create(state, encoded.WrittenMemory),
+            ChangeConfigurationCommand.Create(state, encoded.WrittenMemory) with
+            {
+                Record = proposal.Describe(state, _stepTime.WallClockUnixMs),
+            },
             SessionRequestId: null,
             Instant.DistantFuture,
             proposal.Principal

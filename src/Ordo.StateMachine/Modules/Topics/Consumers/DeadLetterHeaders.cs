@@ -27,10 +27,6 @@ internal static class DeadLetterHeaders
     /// </summary>
     private const string PreviousPrefix = Prefix + "previous-";
 
-    private const string TimeOfDayFormat = "HH:mm:ss.fff'Z'";
-
-    private static readonly DateOnly UnixEpoch = new(1970, 1, 1);
-
     public static bool IsReserved(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Creates the dead letter for a delivered message.</summary>
@@ -45,7 +41,7 @@ internal static class DeadLetterHeaders
         headers[Topic] = command.TopicName;
         headers[TopicId] = Format((long)delivery.TopicId);
         headers[Offset] = Format(message.Offset);
-        headers[PublishedAt] = FormatTime(message.PublishedAtMs);
+        headers[PublishedAt] = TimestampFormat.Format(message.PublishedAtMs);
         headers[Consumer] = command.ConsumerName;
         headers[Attempts] = Format(command.Attempts.Count);
         headers[Error] = command.Attempts.Error;
@@ -68,7 +64,7 @@ internal static class DeadLetterHeaders
         var original = deadLetter.Message with
         {
             Offset = Parse(Offset),
-            PublishedAtMs = ParseTime(headers.GetValueOrDefault(PublishedAt)),
+            PublishedAtMs = TimestampFormat.Parse(headers.GetValueOrDefault(PublishedAt)) ?? 0,
             EncodedHeaders = MessageHeaders.Encode(ReplacePrefix(remaining, PreviousPrefix, Prefix)),
         };
         return new Delivery(original, (ulong)Parse(TopicId), deadLetter.AckId);
@@ -89,31 +85,6 @@ internal static class DeadLetterHeaders
                 header.Key.StartsWith(from, StringComparison.Ordinal) ? to + header.Key[from.Length..] : header.Key,
             header => header.Value
         );
-
-    /// <summary>Formats a time as in RFC 3339. The state machine may not use the types that can read a clock.</summary>
-    private static string FormatTime(long unixMs)
-    {
-        var (days, ms) = Math.DivRem(Math.Clamp(unixMs, 0, CommandCodec.MaxUnixTimeMs), TimeSpan.MillisecondsPerDay);
-        var date = UnixEpoch.AddDays((int)days).ToString("O", CultureInfo.InvariantCulture);
-        var time = new TimeOnly(ms * TimeSpan.TicksPerMillisecond);
-        return date + "T" + time.ToString(TimeOfDayFormat, CultureInfo.InvariantCulture);
-    }
-
-    private static long ParseTime(string? text)
-    {
-        var culture = CultureInfo.InvariantCulture;
-        if (
-            text?.Split('T') is not [var dateText, var timeText]
-            || !DateOnly.TryParseExact(dateText, "O", culture, DateTimeStyles.None, out var date)
-            || !TimeOnly.TryParseExact(timeText, TimeOfDayFormat, culture, DateTimeStyles.None, out var time)
-        )
-        {
-            return 0;
-        }
-
-        var days = date.DayNumber - UnixEpoch.DayNumber;
-        return (days * TimeSpan.MillisecondsPerDay) + (time.Ticks / TimeSpan.TicksPerMillisecond);
-    }
 
     private static string Format(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -57,6 +57,7 @@ export function Members({ cluster, mayChange }) {
     ['Version', member => member.version?.replace(/(\+.{7}).*/, '$1') || '–'],
     ['Lag (entries)', lag, 'number'],
     ['Flush time', flushTime, 'number'],
+    ['Free disk', member => (member.freeDiskBytes ? formatBytes(member.freeDiskBytes) : '–'), 'number'],
     mayChange && ['Actions', member => memberActions(member, cluster), 'buttons'],
   ]);
   return html`<${Card} title="Members" actions=${mayChange && button('Add member', addMember)}>${members}<//>`;

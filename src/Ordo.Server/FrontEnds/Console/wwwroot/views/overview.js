@@ -1,7 +1,7 @@
 import { download, get } from '../api.js';
 import { Card, Page, badge, button, facts, html, loaded } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatBytes, formatCount } from '../format.js';
+import { formatAge, formatBytes, formatCount, formatTime } from '../format.js';
 import { useQuery } from '../query.js';
 import { Charts } from './charts.js';
 import { Members, countVoters, getHealth, usesRaft } from './members.js';
@@ -43,8 +43,32 @@ function summary(cluster, health) {
     Health: badge(health.text, health.tone),
     ...(cluster.id && usesRaft(cluster) && raftFacts),
     'Log backend': [cluster.backend.name, ...cluster.backend.endpoints].join(' '),
+    'Last confirmed backup': lastBackup(cluster.members),
+    'Next certificate expiry': nextExpiry(cluster.members),
     'Reported by': `Member ${cluster.responder}`,
   });
+}
+
+function lastBackup(members) {
+  const times = members.map(member => Date.parse(member.backupConfirmedAt)).filter(Boolean);
+  if (times.length === 0) {
+    return 'none since the members started';
+  }
+  const ageMs = Math.max(0, Date.now() - Math.max(...times));
+  return `${formatAge(`${ageMs / 1000}s`)} ago`;
+}
+
+/** The alert OrdoCertificateExpires has the same limit. */
+const expiryWarningMs = 14 * 86_400_000;
+
+function nextExpiry(members) {
+  const expiry = member => Date.parse(member.certificateExpiresAt);
+  const [first] = members.filter(expiry).sort((a, b) => expiry(a) - expiry(b));
+  if (!first) {
+    return null;
+  }
+  const text = `${formatTime(expiry(first))}, member ${first.id}`;
+  return expiry(first) - Date.now() < expiryWarningMs ? badge(text, 'warning') : text;
 }
 
 function Quotas() {

@@ -26,7 +26,7 @@ export function checkRegister(sequencePath, filter) {
   const hint = 'One number per line, or a CSV file with the numbers in the first column.';
   openDialog({
     title: 'Check against a list',
-    description: `Checks that each valid number of ${scope} is on exactly one of your documents.`,
+    description: `Checks that each issued or restored number of ${scope} is on exactly one of your documents.`,
     fields: { file: { label: 'The numbers on your documents', type: 'file', required: true, hint } },
     submitText: 'Check',
     isCancelable: true,
@@ -88,6 +88,7 @@ async function countNumbers(text, formats) {
 
 async function compare(unmatched, path, { period, series }, { signal, showProgress }) {
   const result = { checked: 0, differenceCount: 0, differences: [] };
+  const isSelected = entry => (!period || entry.period === period) && (!series || entry.series === series);
   const record = (number, problem) => {
     if (problem && ++result.differenceCount <= maxListedDifferences) {
       result.differences.push({ number, problem });
@@ -96,27 +97,50 @@ async function compare(unmatched, path, { period, series }, { signal, showProgre
 
   // Read the whole register, so that the documents of other periods and series are not reported as unknown.
   let page;
+  let hasRanges = false;
   do {
     page = await get(path, { after: page?.nextAfter, limit: batchSize }, signal);
     for (const entry of page.entries) {
-      if ((!period || entry.period === period) && (!series || entry.series === series)) {
-        result.checked++;
+      if (isSelected(entry)) {
+        result.checked += entry.kind === 'skipped' ? 0 : 1;
         record(entry.number, findProblem(entry, unmatched.get(entry.number) ?? 0));
       }
       unmatched.delete(entry.number);
+      hasRanges ||= Boolean(entry.lastNumber);
     }
     showProgress(`Checked ${plural(result.checked, 'number')}`);
   } while (page.nextAfter);
 
-  unmatched.forEach((_, number) => record(number, 'In your list, but never issued or already trimmed'));
+  // A skipped range does not list its numbers, so look up each document that may lie in one.
+  for (const [number, documentCount] of unmatched) {
+    const entry = hasRanges && (await findEntry(path, number, signal));
+    if (entry) {
+      record(number, isSelected(entry) && findProblem(entry, documentCount));
+      showProgress(`Looked up ${number}`);
+    } else {
+      record(number, 'In your list, but never issued or already trimmed');
+    }
+  }
   return result;
 }
 
-function findProblem({ voidReason }, documentCount) {
+/** Returns the entry of a complete number, or null if the register has none. */
+export async function findEntry(path, number, signal) {
+  try {
+    return (await get(path, { number }, signal)).entries[0];
+  } catch (error) {
+    if (['not-found', 'number-trimmed'].includes(error.code)) {
+      return null;
+    }
+    throw error;
+  }
+}
+
+function findProblem({ kind, voidReason }, documentCount) {
   if (voidReason) {
     return documentCount > 0 && `In your list, but void: ${voidReason}`;
   }
-  if (documentCount === 0) {
+  if (documentCount === 0 && kind !== 'skipped') {
     return 'Issued, but missing from your list';
   }
   return documentCount > 1 && `In your list ${documentCount} times`;

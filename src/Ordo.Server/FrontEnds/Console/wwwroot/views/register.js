@@ -1,6 +1,7 @@
 import { download, get, send } from '../api.js';
 import {
   Card,
+  InputFilter,
   Page,
   Search,
   badge,
@@ -18,16 +19,24 @@ import { openDialog } from '../dialog.js';
 import { formatBytes, formatTime } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
-import { checkRegister } from './register-check.js';
-import { sequencePath, useSequence } from './sequences.js';
+import { checkRegister, findEntry } from './register-check.js';
+import { reportLink, sequencePath, useSequence } from './sequences.js';
 
 const statusChoices = [
-  ['', 'Valid and void'],
-  ['false', 'Only valid'],
-  ['true', 'Only void'],
+  ['', 'All numbers'],
+  ['exceptions', 'Only exceptions'],
+  ['void', 'Only void'],
+  ['not-void', 'All but void'],
 ];
 
-const registerPath = name => `${sequencePath(name)}/register`;
+const statusFilters = { exceptions: { exceptions: true }, void: { voided: true }, 'not-void': { voided: false } };
+
+/** Converts the parameters of the view to those of the API. */
+function toFilters({ period, series, fromDate, toDate, reference, status }) {
+  return { period, series, fromDate, toDate, reference, ...statusFilters[status] };
+}
+
+export const registerPath = name => `${sequencePath(name)}/register`;
 
 export function Register({ name, query, permissions }) {
   const periods = useSequence(name).data?.register?.periods.filter(row => !row.trimmed) ?? [];
@@ -37,7 +46,8 @@ export function Register({ name, query, permissions }) {
   const periodChoices = [['', 'All periods'], ...distinctChoices('name').reverse()];
   const seriesChoices = [['', 'All series'], ...distinctChoices('series')];
   const actions = [
-    linkButton('Periods and settings', link(['sequences', name])),
+    linkButton('Periods and history', link(['sequences', name])),
+    query.period && linkButton('Report', reportLink(name, query.period)),
     button('Check against a list', () => checkRegister(sequencePath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
@@ -56,7 +66,12 @@ export function Register({ name, query, permissions }) {
           <${Search} label="Search by exact number, ID or key" value=${query.search} />
           ${filter('Period', 'period', periodChoices, query)}
           ${seriesChoices.length > 1 && filter('Series', 'series', seriesChoices, query)}
-          ${filter('Status', 'voided', statusChoices, query)}
+          ${filter('Status', 'status', statusChoices, query)}
+        </div>
+        <div class="filters">
+          <${InputFilter} label="From date" type="date" parameter="fromDate" query=${query} />
+          <${InputFilter} label="To date" type="date" parameter="toDate" query=${query} />
+          <${InputFilter} label="Reference" parameter="reference" query=${query} />
         </div>
         ${loaded(page, render)}
       <//>
@@ -65,8 +80,9 @@ export function Register({ name, query, permissions }) {
 }
 
 /** Returns the matching numbers, newest first. It returns more than a page if another page follows. */
-async function loadPage(name, { search, period, series, voided, after }, signal) {
-  const common = { period, series, voided, after, descending: true, limit: pageSize + 1 };
+async function loadPage(name, query, signal) {
+  const { search, period, series, after } = query;
+  const common = { ...toFilters(query), after, descending: true, limit: pageSize + 1 };
   const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).entries;
   if (!search) {
     return read({});
@@ -74,7 +90,7 @@ async function loadPage(name, { search, period, series, voided, after }, signal)
 
   // A text of digits can be a document number, an ID in any period, and a key, all at the same time.
   const readByNumber = async () => {
-    const [entry] = await read({ number: search }).catch(ignoreMissingNumber);
+    const entry = await findEntry(registerPath(name), search, signal);
     // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
     const isSelected = entry && (!period || period === entry.period) && (!series || series === entry.series);
     return isSelected ? read({ period: entry.period, series: entry.series, fromId: entry.id, toId: entry.id }) : [];
@@ -93,24 +109,31 @@ function compareDescending(a, b) {
   return isEarlier ? 1 : -1;
 }
 
-function ignoreMissingNumber(error) {
-  if (['not-found', 'number-trimmed'].includes(error.code)) {
-    return [];
-  }
-  throw error;
+const kindTones = { issued: 'good', void: 'bad', skipped: 'warning', restored: 'warning' };
+
+/** The kind "void" hides how the number was created. Only an issued number has a date. */
+function explain({ kind, date, createdAt, createdBy, reason, voidedAt, voidedBy, voidReason }) {
+  const line = (event, time, user, why) =>
+    html`<div>${event} ${formatTime(time)}${user && ` by ${user}`}${why && `: ${why}`}</div>`;
+  const creation = { skipped: 'Skipped', restored: 'Restored' }[kind] ?? (date ? 'Issued' : 'Skipped or restored');
+  const voiding = kind === 'void' && line('Voided', voidedAt, voidedBy, voidReason);
+  return html`<div>${voiding}${line(creation, createdAt, createdBy, reason)}</div>`;
 }
 
+export const entryColumns = [
+  ['Number', row => html`<code>${row.number}${row.lastNumber && ` to ${row.lastNumber}`}</code>`, 'identifier'],
+  ['Status', ({ kind }) => badge(kind, kindTones[kind]), 'compact'],
+  ['When, who and why', explain],
+  ['Date', entry => entry.date, 'compact'],
+  ['Reference', entry => entry.reference],
+];
+
 function numberTable(name, numbers, mayVoid) {
-  const status = ({ voidReason }) =>
-    voidReason ? html`<span>${badge('void', 'bad')} ${voidReason}</span>` : badge('valid', 'good');
-  const voidButton = ({ number, voidReason }) =>
-    !voidReason && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
+  const voidButton = ({ number, lastNumber, voidedAt }) =>
+    !voidedAt && !lastNumber && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
   return table(numbers, entry => entry.number, [
-    ['Number', entry => html`<code>${entry.number}</code>`, 'identifier'],
-    ['Date', entry => entry.date ?? 'unknown', 'compact'],
-    ['Issued', entry => formatTime(entry.issuedAt), 'compact'],
+    ...entryColumns,
     ['Idempotency key', entry => entry.idempotencyKey],
-    ['Status', status],
     mayVoid && ['Actions', voidButton, 'buttons'],
   ]);
 }
@@ -129,12 +152,11 @@ function voidNumber(name, number) {
   });
 }
 
-function exportCsv(name, { period, series, voided }) {
-  const status = { true: 'void', false: 'valid' }[voided];
-  const scope = `${period ?? 'all periods'}${series ? ` in the series ${series}` : ''}`;
+function exportCsv(name, query) {
+  const { period, series, status } = query;
   openDialog({
     title: 'Export as CSV',
-    description: `The file lists all ${status ?? 'valid and void'} numbers of ${scope}.`,
+    description: 'The file lists all numbers that match the filters. The search does not apply.',
     fields: {
       bom: { label: 'Byte order mark', type: 'checkbox', hint: 'Makes Excel read the file as UTF-8.' },
       semicolons: { label: 'Semicolons', type: 'checkbox', hint: 'For Excel in regions with a decimal comma.' },
@@ -144,7 +166,7 @@ function exportCsv(name, { period, series, voided }) {
     run: async ({ bom, semicolons }, { signal, showProgress }) => {
       const file = `${[name, period, series, status].filter(Boolean).join('-')}.csv`;
       await download(registerPath(name), file, {
-        query: { period, series, voided, bom, semicolons },
+        query: { ...toFilters(query), bom, semicolons },
         headers: { Accept: 'text/csv' },
         signal,
         onBytes: bytes => showProgress(formatBytes(bytes)),

@@ -19,12 +19,15 @@ import { formatCount, formatDuration, parseDuration, plural, toMilliseconds } fr
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
+import { History } from './history.js';
 
 export const sequencePath = name => `v1/sequences/${segment(name)}`;
 
 export const useSequence = name => useQuery(signal => get(sequencePath(name), {}, signal), [name]);
 
 const registerLink = (name, query) => link(['sequences', name, 'register'], query);
+
+export const reportLink = (name, period) => link(['sequences', name, 'report'], { period });
 
 const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
 
@@ -81,6 +84,9 @@ const noRegisters = () =>
     "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
   );
 
+/** A purged sequence is in no list, but its page still shows its history. */
+const linkToHistory = name => html`<a href=${link(['sequences', name])}>Show the history of the name ${name}</a>`;
+
 export function Sequences({ query, permissions }) {
   const [prefix] = permissions.namePrefixes('admin');
   const create = prefix !== undefined && button('Create sequence', () => createSequence(prefix), { style: 'primary' });
@@ -93,6 +99,7 @@ export function Sequences({ query, permissions }) {
       <${NameList} resource="sequences" columns=${columns} query=${query} ...${list}>
         ${filter('Kind', 'formatted', kindChoices, query)}
       <//>
+      ${query.search && linkToHistory(query.search)}
     <//>
   `;
 }
@@ -113,6 +120,7 @@ export function Sequence({ name, query, permissions }) {
   return html`
     <${Page} title=${name} parents=${[['Sequences', link(['sequences'])]]} actions=${actions}>
       ${loaded(result, render)}
+      ${permissions.has('read', name) && html`<${History} name=${name} />`}
     <//>
   `;
 }
@@ -141,6 +149,13 @@ const registerFacts = register => ({
 /** Identifies a row of the table of periods. The keys sort in the order in which the API lists the rows. */
 const periodKey = ({ name: period, series }) => (series ? `${period} ${series}` : period);
 
+export const countColumns = [
+  ['Issued', row => formatCount(row.issuedCount), 'number'],
+  ['Void', row => formatCount(row.voidedCount), 'number'],
+  ['Skipped', row => formatCount(row.skippedCount), 'number'],
+  ['Restored', row => formatCount(row.restoredCount), 'number'],
+];
+
 function periods(sequence, after, isAdmin) {
   const { name } = sequence;
   const { periods } = sequence.register;
@@ -161,8 +176,8 @@ function periods(sequence, after, isAdmin) {
       hasSeries(sequence) && ['Series', seriesLink],
       ['Status', row => (row.trimmed ? badge('trimmed') : periodStatus(sequence, row))],
       ['Last number', row => html`<code>${row.lastNumber}</code>`],
-      ['Issued', row => formatCount(BigInt(row.lastId) - BigInt(row.start) + 1n), 'number'],
-      ['Void', row => formatCount(row.voidedCount), 'number'],
+      ...countColumns,
+      ['Report', row => html`<a href=${reportLink(name, row.name)} aria-label="Report for ${row.name}">Report</a>`],
       isAdmin && ['Actions', toggle, 'buttons'],
     ]),
     pager(after, remaining.length > pageSize && periodKey(remaining[pageSize - 1])),
@@ -215,17 +230,39 @@ function previewNumber(sequence) {
   });
 }
 
-function advanceSequence({ name, format, suspended }) {
+function advanceSequence(sequence) {
+  const { name, format } = sequence;
   const hint = format
     ? 'The complete number, as on the document. Only its period and series are affected.'
     : 'The highest ID that is already in use.';
   openDialog({
     title: `Advance ${name}`,
-    description: 'The sequence will never issue the numbers that it passes. This cannot be undone.',
-    fields: { [format ? 'afterNumber' : 'afterId']: { label: 'Continue after', required: true, hint } },
+    description: 'The next step shows which numbers the sequence will skip.',
+    fields: {
+      [format ? 'afterNumber' : 'afterId']: { label: 'Continue after', required: true, hint },
+      reason: { label: 'Reason', required: true, hint: 'Everyone who may read the sequence can see it.' },
+    },
+    submitText: 'Continue',
+    isCancelable: true,
+    run: async ({ reason, ...after }, { signal }) => {
+      const preview = await get(`${sequencePath(name)}/advance/preview`, after, signal);
+      if (preview.next === preview.previousNext) {
+        return `Nothing changed. The next number is ${preview.next}.`;
+      }
+      confirmAdvance(sequence, { ...after, reason }, preview);
+    },
+  });
+}
+
+function confirmAdvance({ name, suspended }, json, preview) {
+  openDialog({
+    title: `Advance ${name}`,
+    description:
+      `This skips ${plural(preview.skippedCount, 'number')}, starting with ${preview.previousNext}. ` +
+      `The next number will be ${preview.next}. This cannot be undone.`,
     confirmText: name,
     submitText: 'Advance',
-    run: async json => {
+    run: async () => {
       const { changed, next } = await send('POST', `${sequencePath(name)}/advance`, json);
       const outcome = changed ? `Advanced ${name}.` : 'Nothing changed.';
       return `${outcome} The next number is ${next}.${suspended ? ' The sequence stays suspended.' : ''}`;

@@ -4,6 +4,7 @@ import { Card, Page, badge, button, empty, facts, html, linkButton, loaded, tabl
 import { openDialog } from '../dialog.js';
 import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex } from '../format.js';
 import { NameList } from '../name-list.js';
+import { isAuditName } from '../permissions.js';
 import { useQuery } from '../query.js';
 import { link, linkWith } from '../router.js';
 import { Consumers } from './consumers.js';
@@ -56,12 +57,13 @@ export function Topics(props) {
 
 export function Topic({ name, query, permissions }) {
   const result = useQuery(signal => getTopic(name, signal), [], 1000);
-  const actions = permissions.has('write', name) && button('Publish', () => publish(name), { style: 'primary' });
+  const mayChange = level => permissions.has(level, name) && !isAuditName(name);
+  const actions = mayChange('write') && button('Publish', () => publish(name), { style: 'primary' });
   const upTo = parseInt(query.upTo) || null;
   const render = topic => html`
     <${Card}>${summary(topic)}<//>
     <${Consumers} topic=${topic} after=${query.after} permissions=${permissions} />
-    <${Messages} key=${topic.id} topic=${topic} upTo=${upTo} maySkip=${permissions.has('admin', name)} />
+    <${Messages} key=${topic.id} topic=${topic} upTo=${upTo} maySkip=${mayChange('admin')} />
   `;
   return html`
     <${Page} title=${name} parents=${[['Topics', link(['topics'])]]} actions=${actions}>${loaded(result, render)}<//>

@@ -49,7 +49,7 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
     ['Permissions', permissionList],
     ['Signs in with', user => (user.hasToken ? 'token' : 'certificate')],
     ['Quota', user => (user.quotaPercent < 100 ? `${user.quotaPercent}%` : 'no limit'), 'number'],
-    ['Quota use', user => (user.quotas.length > 0 ? quotaMeters(user.quotas) : html`<span class="muted">none</span>`)],
+    ['Quota use', quotaUse],
     ['Actions', userActions, 'buttons'],
   ];
   const renderUsers = users => {
@@ -74,10 +74,20 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
 }
 
 function permissionList({ permissions }) {
-  const lines = ['admin', 'write', 'read']
+  const grants = ['admin', 'write', 'read']
     .filter(level => permissions[level].length > 0)
-    .map(level => html`<div>${level} <code>${permissions[level].map(formatPrefix).join(' ')}</code></div>`);
-  return html`<div>${lines}${permissions.backup && html`<div>backup</div>`}</div>`;
+    .map(level => html`${level} <code>${permissions[level].map(formatPrefix).join(' ')}</code>${' '}`);
+  return html`<div>${grants}${permissions.backup && 'backup'}</div>`;
+}
+
+/** Shows only the fullest quota until it is expanded. */
+function quotaUse({ quotas }) {
+  const [fullest] = quotas.toSorted((a, b) => b.usedPercent - a.usedPercent);
+  if (!fullest) {
+    return html`<span class="muted">none</span>`;
+  }
+  const summary = `${Math.floor(fullest.usedPercent)}% of ${fullest.resource}`;
+  return html`<details><summary>${summary}</summary>${quotaMeters(quotas)}</details>`;
 }
 
 /** Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. */

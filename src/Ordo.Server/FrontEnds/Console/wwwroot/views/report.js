@@ -1,0 +1,66 @@
+// The printable report of one period of a register.
+import { useContext } from 'preact/hooks';
+import { get, getList, segment } from '../api.js';
+import { Card, ClusterName, Page, button, empty, facts, html, loaded, table } from '../components.js';
+import { formatTime, timeZone } from '../format.js';
+import { useQuery } from '../query.js';
+import { link } from '../router.js';
+import { History, truncationWarning } from './history.js';
+import { entryColumns, registerPath } from './register.js';
+import { countColumns, sequencePath } from './sequences.js';
+
+const maxRows = 5000;
+
+export function Report({ name, period }) {
+  const result = useQuery(signal => loadReport(name, period, signal), [name, period], 30_000);
+  const clusterName = useContext(ClusterName);
+  const render = ({ counters, exceptions, closedAt, loadedAt }) => html`
+    <${Card}>
+      ${facts({
+        Cluster: clusterName,
+        Period: closedAt ? `closed at ${formatTime(closedAt)}` : 'open',
+        'As of': formatTime(loadedAt),
+        'Time zone': timeZone,
+      })}
+    <//>
+    <${Card} title="Numbers">${counters.length > 0 ? counterTable(counters) : empty('There are no numbers.')}<//>
+    <${Card} title="Exceptions">${exceptionTable(exceptions, `ordo seq report ${name} --period ${period}`)}<//>
+    <${History} name=${name} maxRows=${maxRows} />
+  `;
+  const actions = result.data && button('Print', () => print());
+  return html`
+    <${Page} title="Report of ${name} for ${period}" parents=${[[name, link(['sequences', name])]]} actions=${actions}>
+      ${loaded(result, render)}
+    <//>
+  `;
+}
+
+async function loadReport(name, period, signal) {
+  const { counters } = await get(`${sequencePath(name)}/periods/${segment(period)}`, {}, signal);
+  const isTrimmed = counters.some(row => row.trimmed);
+  const query = { period, exceptions: true };
+  return {
+    counters: counters.filter(row => row.lastNumber),
+    exceptions: isTrimmed ? null : await getList(registerPath(name), 'entries', query, maxRows, signal),
+    closedAt: counters[0]?.closedAt,
+    loadedAt: Date.now(),
+  };
+}
+
+const counterTable = counters =>
+  table(counters, row => row.series, [
+    counters[0].series && ['Series', row => row.series],
+    ['First number', row => html`<code>${row.firstNumber}</code>`],
+    ['Last number', row => html`<code>${row.lastNumber}</code>`],
+    ...countColumns,
+  ]);
+
+function exceptionTable(list, command) {
+  if (!list) {
+    return empty('The period was trimmed, so its entries no longer exist.');
+  }
+  if (list.items.length === 0) {
+    return empty('No number is void, skipped or restored.');
+  }
+  return [truncationWarning(list, command), table(list.items, entry => entry.number, entryColumns)];
+}
