@@ -144,8 +144,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         long afterId,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) =>
-        AdvanceAsync(new AdvanceSequenceRequest { AfterId = afterId }, reason, cancellationToken);
+    ) => AdvanceAsync(new AdvanceSequenceRequest { AfterId = afterId }, reason, cancellationToken);
 
     public async Task<IdempotencyKeyInfo?> GetIdempotencyKeyAsync(
         string idempotencyKey,

@@ -53,7 +53,11 @@ internal static class MemberHostFactory
             : new RaftBackendProvider();
 
     /// <summary>Measures outside the event loop, because a query of the file system can block.</summary>
-    private static async Task ReportStatusUntilStoppedAsync(MemberHost host, DiskMetrics disk, OrdoMemberOptions options)
+    private static async Task ReportStatusUntilStoppedAsync(
+        MemberHost host,
+        DiskMetrics disk,
+        OrdoMemberOptions options
+    )
     {
         while (await Task.WhenAny(host.StopReasonTask, Task.Delay(StatusInterval, host.Clock)) != host.StopReasonTask)
         {

@@ -107,7 +107,10 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
             // A readable prefix can cover the reserved names without granting them.
             var isSelected =
                 lastName.Contains(search, StringComparison.OrdinalIgnoreCase)
-                && (!AuditRules.IsReserved(lastName) || state.AccessControl.IsAllowed(call.Caller.Principal, Permission.Read, lastName));
+                && (
+                    !AuditRules.IsReserved(lastName)
+                    || state.AccessControl.IsAllowed(call.Caller.Principal, Permission.Read, lastName)
+                );
             var item = isSelected ? ToItem(row, state, call) : null;
             if (item is not null && Matches(request, item))
             {

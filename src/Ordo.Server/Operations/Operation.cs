@@ -53,7 +53,7 @@ internal abstract class Operation(Type requestType)
     public bool HasPriority { get; init; }
 
     /// <summary>Whether every failure is logged. The admin and backup permissions imply that.</summary>
-    public bool IsAdministrative
+    public bool LogsFailure
     {
         get => field || Permission is Permission.Admin or Permission.Backup;
         init;
@@ -72,7 +72,7 @@ internal abstract class Operation(Type requestType)
     /// <summary>Writes the outcome of a call to the <see cref="SecurityLog"/>, if it belongs there.</summary>
     protected void LogOutcome(OperationCall call, OperationError? error)
     {
-        if (error is null ? LogsSuccess : error.IsDenial || IsAdministrative)
+        if (error is null ? LogsSuccess : error.IsDenial || LogsFailure)
         {
             call.Member.SecurityLog.Write(call.Caller.Source, Rpc.Name, error?.Code, error?.Message ?? "");
         }

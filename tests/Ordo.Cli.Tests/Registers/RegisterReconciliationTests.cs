@@ -54,9 +54,22 @@ public sealed class RegisterReconciliationTests
     {
         RegisterEntry[] entries =
         [
-            CreateEntry(1) with { Kind = NumberKind.Skipped, Date = null },
-            CreateEntry(2) with { Kind = NumberKind.Void, Date = null },
-            CreateEntry(3) with { Kind = NumberKind.Skipped, Date = null, LastId = 5_000_000_000 },
+            CreateEntry(1) with
+            {
+                Kind = NumberKind.Skipped,
+                Date = null,
+            },
+            CreateEntry(2) with
+            {
+                Kind = NumberKind.Void,
+                Date = null,
+            },
+            CreateEntry(3) with
+            {
+                Kind = NumberKind.Skipped,
+                Date = null,
+                LastId = 5_000_000_000,
+            },
         ];
 
         Assert.Equal(differences, Reconcile(documents, entries).DifferenceCount);

@@ -29,12 +29,18 @@ public sealed class AdvanceTests
     {
         var create = Yearly with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } };
         _driver.Require(create);
-        Assert.Equal(new AdvancedSequence("R-2026-5", "R-2026-9000000042", 9_000_000_037), Advance("R-2026-9000000041"));
+        Assert.Equal(
+            new AdvancedSequence("R-2026-5", "R-2026-9000000042", 9_000_000_037),
+            Advance("R-2026-9000000041")
+        );
         Assert.Equal(new AdvancedSequence("R-2026-9000000042", "R-2026-9000000042", 0), Advance("R-2026-7"));
         _driver.Require(create);
         _driver.Next(Name, Date);
         _driver.Next(Name, Date.AddYears(1));
-        Assert.Equal([(5L, 9_000_000_041L), (9_000_000_042L, 9_000_000_042L), (1L, 1L)], Read(_driver.State).Select(row => (row.Id, row.LastId)));
+        Assert.Equal(
+            [(5L, 9_000_000_041L), (9_000_000_042L, 9_000_000_042L), (1L, 1L)],
+            Read(_driver.State).Select(row => (row.Id, row.LastId))
+        );
     }
 
     [Fact]
@@ -56,6 +62,15 @@ public sealed class AdvanceTests
         _driver.Require(new AdvanceSequenceCommand(Name, "A-2026-100"), CommandStatus.NumberTooLong);
         Assert.Equal("A-2026-42", _driver.Next(Name, Date, series: "A"));
         Assert.Equal("B-2026-1", _driver.Next(Name, Date, series: "B"));
+    }
+
+    [Fact]
+    public void Only_an_advance_may_raise_an_unused_period_by_any_distance()
+    {
+        _driver.Require(Yearly);
+        var used = new ResumeEvidence.UsedNumbers(["R-2026-15000000"]);
+        _driver.Require(new ResumeSequenceCommand(Name, used), CommandStatus.NumberTooFarAhead);
+        Advance("R-2026-15000000");
     }
 
     [Fact]

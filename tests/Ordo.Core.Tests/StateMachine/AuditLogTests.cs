@@ -12,7 +12,10 @@ public sealed class AuditLogTests
     private static readonly MessageContent[] Messages = [new(new byte[1]), new(new byte[1])];
 
     /// <summary>The production modules, with small segments and a feature level that can be raised.</summary>
-    private static readonly ModuleSet Modules = new ModuleSet(OrdoModules.MaxFeatureLevel + 1, OrdoModules.Default.CreateModules).WithLimits(new StateLimits { MinSegmentBytes = 1000 });
+    private static readonly ModuleSet Modules = new ModuleSet(
+        OrdoModules.MaxFeatureLevel + 1,
+        OrdoModules.Default.CreateModules
+    ).WithLimits(new StateLimits { MinSegmentBytes = 1000 });
 
     /// <summary>The commands that need the admin permission, but that members send on their own.</summary>
     private static readonly CommandDefinition[] MemberCommands =
@@ -121,7 +124,7 @@ public sealed class AuditLogTests
         _driver.Apply(new UpdateUserCommand("root", SHA256.HashData("new"u8)));
 
         Assert.Equal(["node.update-acl", "user.create", "user.update"], Read().Select(record => record.Action));
-        Assert.Equal([("permissions", "admin *"), ("token", "replaced")], Read().SelectMany(record => record.Details));
+        Assert.Equal([("permissions", "admin *"), ("token", "set")], Read().SelectMany(record => record.Details));
     }
 
     [Fact]

@@ -135,7 +135,11 @@ internal static class CommandGenerators
             14 => random.Next(4) switch
             {
                 0 => new ResumeNewNamesCommand(),
-                1 => new AdvanceSequenceCommand(NextName(random), NextIdempotencyKey(random), random.NextBool(0.5) ? "" : "Übernahme"),
+                1 => new AdvanceSequenceCommand(
+                    NextName(random),
+                    NextIdempotencyKey(random),
+                    random.NextBool(0.5) ? "" : "Übernahme"
+                ),
                 2 => Resume.Unused(NextName(random)),
                 _ => Resume.Omitted(NextName(random), random.NextBool(0.5) ? null : NextPositiveInt64(random) - 1),
             },

@@ -16,7 +16,12 @@ public sealed class InconsistentSnapshotTests
     private static readonly NumberFormatRow Format = new(default, "{yyyy}-{id}", OwnerUserId: 0);
     private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
     private static readonly PeriodRow Unused = new(new PeriodKey(Day, Series: ""), StartId: 1, OwnerUserId: 0);
-    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, FirstNumberDate = Day, LastNumberDate = Day };
+    private static readonly PeriodRow Used = Unused with
+    {
+        LastIssuedId = 1,
+        FirstNumberDate = Day,
+        LastNumberDate = Day,
+    };
     private static readonly SeriesRow Series = new(Index: 1, "X", OwnerUserId: 0);
     private static readonly PeriodRow InSeries = Used with { Key = new PeriodKey(Day, Series.Name) };
     private static readonly SequenceState Active = SequenceState.Create("a", 1, 1, IdempotencyKeyRules.MinRetentionMs);

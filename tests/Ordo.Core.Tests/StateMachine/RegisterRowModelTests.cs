@@ -73,7 +73,12 @@ public sealed class RegisterRowModelTests
         {
             var (key, reference) = ($"key{Step}", Pick<string?>(null, "order 1", "Auftrag № 2"));
             var added = AddNumbers(number =>
-                number with { DocumentDate = Date, IdempotencyKey = key, Reference = reference ?? "" }
+                number with
+                {
+                    DocumentDate = Date,
+                    IdempotencyKey = key,
+                    Reference = reference ?? "",
+                }
             );
             Require(new IssueNumbersCommand(Name, Date, added.Count, key, added[0].Series, reference));
         }
@@ -117,7 +122,20 @@ public sealed class RegisterRowModelTests
             var series = Pick("A", "B");
             var added = Enumerable
                 .Range(_startId + _numbers.Count(number => number.Series == series), 1 + random.Next(6))
-                .Select(id => new IssuedNumberDescription(Period, id, $"{series}-{Period}-{id}", DocumentDate: null, CreatedAtMs: Step, IdempotencyKey: "", VoidedAtMs: 0, VoidReason: null, series) { CreatedBy = UserName })
+                .Select(id => new IssuedNumberDescription(
+                    Period,
+                    id,
+                    $"{series}-{Period}-{id}",
+                    DocumentDate: null,
+                    CreatedAtMs: Step,
+                    IdempotencyKey: "",
+                    VoidedAtMs: 0,
+                    VoidReason: null,
+                    series
+                )
+                {
+                    CreatedBy = UserName,
+                })
                 .Select(change)
                 .ToList();
             _numbers.AddRange(added);
@@ -181,7 +199,10 @@ public sealed class RegisterRowModelTests
 
         private bool Continues(IssuedNumberDescription row, IssuedNumberDescription next) =>
             (row.Kind, row.CreatedAtMs, row.LastId + 1) == (next.Kind, next.CreatedAtMs, next.Id)
-            && (row.Kind == RegisterEntryKind.Skipped || (row.Kind == RegisterEntryKind.Restored && Query.OnlyExceptions));
+            && (
+                row.Kind == RegisterEntryKind.Skipped
+                || (row.Kind == RegisterEntryKind.Restored && Query.OnlyExceptions)
+            );
 
         private void VerifyCounts()
         {

@@ -334,8 +334,7 @@ public sealed class RegisterTests
     {
         var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
         while (
-            state.Registers.ReadPage(name, query ?? new RegisterQuery(), cursor, state.Position, limit).Page
-                is { } page
+            state.Registers.ReadPage(name, query ?? new RegisterQuery(), cursor, state.Position, limit).Page is { } page
         )
         {
             numbers.AddRange(page.Numbers);

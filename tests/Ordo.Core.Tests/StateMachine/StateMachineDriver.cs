@@ -138,9 +138,8 @@ internal static class TestModules
     public static ModuleSet Unaudited { get; } = OrdoModules.Default.WithoutAuditLog();
 
     public static ModuleSet WithoutAuditLog(this ModuleSet modules) =>
-        new ModuleSet(
-            modules.MaxFeatureLevel,
-            services => [.. modules.CreateModules(services).Where(module => module is not AuditModule)]
+        new ModuleSet(modules.MaxFeatureLevel, services =>
+            [.. modules.CreateModules(services).Where(module => module is not AuditModule)]
         ).WithLimits(modules.Limits);
 }
 

@@ -49,6 +49,9 @@ public sealed class SnapshotCrashTests
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await StartClusterAsync(1, etcd);
         var workload = await Workload.PopulateAsync(cluster.GetMemberClient(1));
+        var topic = new TopicWorkload(workload, cluster.GetMemberClient(1));
+        await topic.PopulateAsync();
+        await topic.ApplyPendingChangesAsync(TestContext.Current.CancellationToken);
         await CrashPointExplorer.ExploreAsync("snapshot-etcd", "state.new", async run =>
         {
             await cluster.GetMemberProcess(1).TerminateAndWaitAsync();
@@ -59,6 +62,7 @@ public sealed class SnapshotCrashTests
                 await cluster.GetMemberProcess(1).WaitForExitAsync();
             });
             await cluster.AssertResumesAsync(1, workload);
+            await topic.AssertIntactAsync();
         });
     }
 

@@ -45,7 +45,9 @@ public sealed class ResumeTests : IAsyncDisposable
         var tickets = client.GetSequence("tickets");
         Assert.True((await tickets.CreateAsync(cancellationToken: Token)).Suspended);
 
-        Assert.True(await tickets.AdvanceAsync(41, cancellationToken: Token) is { PreviousNext: "1", Next: "42", Changed: true });
+        Assert.True(
+            await tickets.AdvanceAsync(41, cancellationToken: Token) is { PreviousNext: "1", Next: "42", Changed: true }
+        );
         Assert.True(await tickets.AdvanceAsync(7, cancellationToken: Token) is { Next: "42", Changed: false });
         await AssertSuspendedAsync(client.Admin.ResumeUnusedSequenceAsync("tickets", Token));
         await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: null, Token));

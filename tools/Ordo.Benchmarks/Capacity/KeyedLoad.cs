@@ -86,5 +86,7 @@ internal sealed class KeyedLoad(ISequence sequence, bool isRegister, Cancellatio
     }
 
     private async ValueTask<long> SendAsync(string key) =>
-        isRegister ? (await sequence.NextNumberAsync(Date, key, cancellationToken: stop)).Id : await sequence.NextAsync(key, stop);
+        isRegister
+            ? (await sequence.NextNumberAsync(Date, key, cancellationToken: stop)).Id
+            : await sequence.NextAsync(key, stop);
 }

@@ -349,7 +349,14 @@ internal sealed partial class CommandGenerator
         var (name, date) = PickRegisterAndDate();
         var reference = _generatedRequestCount % 3 == 0 ? null : $"order-{_generatedRequestCount % 2}";
         _generatedIssueNumbersCommands.Add(
-            new IssueNumbersCommand(name, date, PickIdCount(), PickOptionalIdempotencyKey(), PickSeries(name), reference)
+            new IssueNumbersCommand(
+                name,
+                date,
+                PickIdCount(),
+                PickOptionalIdempotencyKey(),
+                PickSeries(name),
+                reference
+            )
         );
         return _generatedIssueNumbersCommands[^1];
     }

@@ -140,33 +140,27 @@ internal static class StateReads
     ];
 
     /// <summary>The reads that explain numbers and changes.</summary>
-    private static readonly StateReadOperation[] AuditReads =
-    [
-        new("ISequencesView.PreviewAdvance", (state, random) =>
+    private static readonly StateReadOperation[] AuditReads = [new("ISequencesView.PreviewAdvance", (state, random) =>
         {
             var name = PickSequenceName(state, random);
             return $"{state.Sequences.PreviewAdvance(name, state.Registers.Summarize(name)?.LastNumber + "9")}";
-        }),
-        new("IRegistersView.DescribePeriod", (state, random) =>
+        }), new("IRegistersView.DescribePeriod", (state, random) =>
         {
             var name = PickSequenceName(state, random);
             var period = state.Registers.DescribeRegister(name)?.Periods is [.., var newest] ? newest.Name : "all";
             return JoinWithCommas(state.Registers.DescribePeriod(name, period).Counters);
-        }),
-        new("IRegistersView.ReadPage", (state, random) =>
+        }), new("IRegistersView.ReadPage", (state, random) =>
         {
             var name = PickSequenceName(state, random);
             var query = new RegisterQuery { OnlyExceptions = true, IsDescending = random.NextBool(0.5) };
             return JoinWithCommas(state.Registers.ReadPage(name, query, default, state.Position, 10).Page?.Numbers);
-        }),
-        new("IAuditView.ReadPage", (state, random) =>
+        }), new("IAuditView.ReadPage", (state, random) =>
         {
             var name = random.NextBool(0.5) ? PickSequenceName(state, random) : "";
             var query = new AuditQuery(name, IsDescending: random.NextBool(0.5));
             var page = state.Audit.ReadPage(Principal.System, query, limit: 10);
             return JoinWithCommas(page?.Records.Select(record => $"{record} {JoinWithCommas(record.Details)}"));
-        }),
-    ];
+        })];
 
     /// <summary>
     /// All kinds of reads. Add an entry for each new public method of the state's read-only interfaces, such as

@@ -53,13 +53,13 @@ internal static class ConsumerOperations
         ToCommand = request => new MoveConsumerCommand(request.Topic, request.Name, MessageRead.ToStart(request.Start)),
         ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Name },
         CompleteReply = (request, _, state, call) => Find(request.Topic, request.Name, state, call),
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly CommandOperation<DeleteConsumerRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteConsumerCommand(request.Topic, request.Name),
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly ActionOperation<FetchMessagesRequest, FetchMessagesResponse> Fetch = new(Permission.Read)
@@ -108,7 +108,7 @@ internal static class ConsumerOperations
         ),
         ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Name },
         CompleteReply = (request, _, state, call) => Find(request.Topic, request.Name, state, call),
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     private static string? ValidateNames(string topic, string consumer) =>

@@ -58,7 +58,14 @@ internal static class RegisterMapper
             Series = number.Series,
             Id = number.Id,
             Date = number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
-            Kind = Enum.Parse<EntryKind>(number.Kind.ToString()),
+            Kind = number.Kind switch
+            {
+                RegisterEntryKind.Issued => EntryKind.Issued,
+                RegisterEntryKind.Skipped => EntryKind.Skipped,
+                RegisterEntryKind.Restored => EntryKind.Restored,
+                RegisterEntryKind.Void => EntryKind.Void,
+                _ => EntryKind.Unspecified,
+            },
             LastNumber = number.LastFormattedNumber ?? "",
             LastId = number.LastFormattedNumber is null ? 0 : number.LastId,
             CreatedAt = ProtobufTime.ToTimestamp(number.CreatedAtMs),

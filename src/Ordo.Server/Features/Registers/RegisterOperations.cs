@@ -37,7 +37,7 @@ internal static class RegisterOperations
             request.HasId ? request.Id : null
         ),
         ToReply = (request, result) => RegisterMapper.ToVoided(request.Name, result.GetPayload<VoidedNumber>()),
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly ServerStreamOperation<ListEntriesRequest, ListEntriesResponse> ListEntries = new(

@@ -27,7 +27,7 @@ internal static class SequenceOperations
         ToCommand = ToCreateCommand,
         ToReply = (request, result) => SequenceMapper.ToCreated(request.Name, result.GetPayload<SequenceSettings>()),
         CompleteReply = (_, reply, state, _) => SequenceMapper.AddDetails(reply, state),
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly ReadOperation<GetSequenceRequest, Sequence> Get = new(Permission.Read)

@@ -26,7 +26,7 @@ internal static class TopicOperations
             state.Topics.Find(request.Name) is { } topic
                 ? new Topic(ToTopic(topic)) { AlreadyExisted = reply.AlreadyExisted }
                 : reply,
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(Permission.Read)

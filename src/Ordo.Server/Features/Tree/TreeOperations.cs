@@ -47,7 +47,7 @@ internal static class TreeOperations
                 Path = request.Path,
                 Metadata = TreeMapper.ToMetadata(result.GetPayload<UpdatedTree>().Results[0].Stat),
             },
-        IsAdministrative = true,
+        LogsFailure = true,
     };
 
     public static readonly ActionOperation<GetNodeRequest, Node> Get = new(Permission.None)

@@ -17,6 +17,7 @@ internal sealed partial class SecurityLog
     public const string UnknownUser = "(unknown)";
 
     private const int MaxQueuedLines = 1000;
+    private const int MaxKinds = 10_000;
     private const int MaxReasonLength = 300;
 
     private readonly ILogger _log;
@@ -44,6 +45,11 @@ internal sealed partial class SecurityLog
         var key = (source.User, action, error);
         lock (_lock)
         {
+            if (_kinds.Count == MaxKinds)
+            {
+                _kinds.Clear();
+            }
+
             if (!_kinds.TryGetValue(key, out var kind))
             {
                 _kinds[key] = kind = new Kind(new LogThrottle(_clock));
@@ -89,5 +95,11 @@ internal sealed partial class SecurityLog
         public long Suppressed { get; set; }
     }
 
-    private sealed record Line(RequestSource Source, string Action, OrdoErrorCode? Error, string Reason, long Suppressed);
+    private sealed record Line(
+        RequestSource Source,
+        string Action,
+        OrdoErrorCode? Error,
+        string Reason,
+        long Suppressed
+    );
 }

@@ -22,7 +22,10 @@ internal sealed record MemberCertificates(
     /// cluster's CA, or none.
     /// </param>
     /// <param name="onRejected">Receives the subject of a certificate that is not accepted.</param>
-    public SslServerAuthenticationOptions CreateTlsServerOptions(bool requireMember, Action<string>? onRejected = null) =>
+    public SslServerAuthenticationOptions CreateTlsServerOptions(
+        bool requireMember,
+        Action<string>? onRejected = null
+    ) =>
         new()
         {
             ServerCertificateContext = OwnCertificate,

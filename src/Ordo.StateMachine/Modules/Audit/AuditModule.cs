@@ -8,7 +8,10 @@ namespace Ordo.StateMachine;
 
 /// <summary>Appends a record to the audit topic for each administrative change, and finds records by name.</summary>
 /// <remarks>The topic holds all the state. Its index has an item for each record, whose value is the action.</remarks>
-internal sealed class AuditModule(ModuleServices services, TopicTable topics, LeaseTable leases) : StateModule, IAuditor, IAuditView
+internal sealed class AuditModule(ModuleServices services, TopicTable topics, LeaseTable leases)
+    : StateModule,
+        IAuditor,
+        IAuditView
 {
     // A page is read on the event loop, so its work is limited.
     private const int MaxReadsPerPage = 100;
@@ -37,6 +40,7 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
             return registration.Execute(command, context);
         }
 
+        // An operator may set the retention or create a consumer before the first record exists.
         if (decoded is TopicCommand { TopicName: AuditRules.TopicName })
         {
             topics.GetOrCreateAuditTopic(context);
@@ -71,10 +75,11 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
         var publish = new PublishCommand(AuditRules.TopicName, [new(record.ToJson(), "application/json")]);
 
         // A restore or a change of the members does not advance the cluster time, which can therefore be far behind.
-        // A record whose age counted from that time would expire early.
+        // A record whose age counted from that time would expire early. The times must also stay sorted for trimming.
+        var previousMs = topic.Messages.Count > 0 ? topic.Messages.ReadPrefix(topic.LastOffset).ClusterTimeMs : 0;
         context = context with
         {
-            ClusterTimeMs = Math.Max(context.ClusterTimeMs, record.TimeMs),
+            ClusterTimeMs = Math.Max(previousMs, Math.Max(context.ClusterTimeMs, record.TimeMs)),
             WallClockMs = record.TimeMs,
         };
         topics.Append(topic, PublishFields.Of(publish), context);
@@ -129,8 +134,7 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
         return new AuditPage(records, NextAfter: null);
 
         bool IsSelected(string action) =>
-            action.StartsWith(query.ActionPrefix, StringComparison.Ordinal)
-            && (mayReadAll || IsResourceAction(action));
+            action.StartsWith(query.ActionPrefix, StringComparison.Ordinal) && (mayReadAll || IsResourceAction(action));
     }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) { }

@@ -88,7 +88,10 @@ internal static class AuditPolicy
         }
 
         // For plain IDs, only the highest one matters. A register has its own entry for each counter.
-        var listed = string.Join(", ", numbers.OrderByDescending(text => SequenceRules.ParseId(text)).Take(MaxListedNumbers));
+        var listed = string.Join(
+            ", ",
+            numbers.OrderByDescending(text => SequenceRules.ParseId(text)).Take(MaxListedNumbers)
+        );
         return ("used", numbers.Count > MaxListedNumbers ? $"{listed}, ..." : listed);
     }
 
@@ -99,7 +102,9 @@ internal static class AuditPolicy
             return register.LastNumber;
         }
 
-        return state.Sequences.TryGet(name, out var sequence) && sequence.LastId >= sequence.StartId ? sequence.LastId : null;
+        return state.Sequences.TryGet(name, out var sequence) && sequence.LastId >= sequence.StartId
+            ? sequence.LastId
+            : null;
     }
 
     private static AuditRecord? DescribeRegisterChange(RegisterCommand command)
@@ -114,6 +119,7 @@ internal static class AuditPolicy
                 ("period", create.PeriodRule.KindText),
                 ("yearStart", create.PeriodRule.YearStartText),
                 ("chronological", create.IsChronological),
+                ("maxLength", create.MaxLength > 0 ? create.MaxLength : null),
                 ("start", create.StartId),
                 ("periodStartIds", create.StartIdsByPeriodName?.Select(static start => $"{start.Key}={start.Value}")),
                 ("keyRetentionMs", create.IdempotencyKeyRetentionMs)
@@ -172,7 +178,12 @@ internal static class AuditPolicy
                 DescribeStart(move.Start)
             ),
             DeleteConsumerCommand delete => Record("consumer.delete", name, ("consumer", delete.ConsumerName)),
-            ReplayDeadLettersCommand replay => Record("consumer.replay", name, ("consumer", replay.ConsumerName)),
+            ReplayDeadLettersCommand replay => Record(
+                "consumer.replay",
+                name,
+                ("consumer", replay.ConsumerName),
+                ("from", replay.FromOffset)
+            ),
             _ => null,
         };
     }
@@ -200,7 +211,7 @@ internal static class AuditPolicy
                 update.UserName,
                 ("permissions", update.Rules?.Select(FormatRule)),
                 ("quotaPercent", update.QuotaPercent),
-                ("token", update.TokenHash.IsEmpty ? null : "replaced")
+                ("token", update.TokenHash.IsEmpty ? null : "set")
             ),
             DeleteUserCommand delete => Record("user.delete", delete.UserName),
             _ => throw new UnreachableException(),

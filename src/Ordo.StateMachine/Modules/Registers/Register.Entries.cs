@@ -49,7 +49,14 @@ internal sealed partial class Register
         _history.AddRecord(name, GetEntryPartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
         if (entry.IsRange)
         {
-            _history.AddRecord(name, GetRangePartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
+            _history.AddRecord(
+                name,
+                GetRangePartition(period),
+                (ulong)entry.LastId,
+                stamp,
+                scratch.WrittenMemory,
+                user
+            );
         }
 
         if (key is { } digest)
@@ -62,7 +69,14 @@ internal sealed partial class Register
     }
 
     /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
-    public void AddRange(PeriodKey key, ParsedNumber last, RegisterEntryKind kind, string reason, CommandContext context, ByteWriter scratch)
+    public void AddRange(
+        PeriodKey key,
+        ParsedNumber last,
+        RegisterEntryKind kind,
+        string reason,
+        CommandContext context,
+        ByteWriter scratch
+    )
     {
         // The parsed date is the earliest one that fits the text. A void can make the date of the range the period's
         // last date, so keep the current last date if it fits too. Otherwise, chronological dates could go backward.
@@ -127,8 +141,7 @@ internal sealed partial class Register
     }
 
     /// <summary>Reads the entry of an ID that has been issued and is not trimmed.</summary>
-    public RegisterEntry GetEntry(PeriodRow period, long id) =>
-        ReadEntries(period, id, isDescending: false).First();
+    public RegisterEntry GetEntry(PeriodRow period, long id) => ReadEntries(period, id, isDescending: false).First();
 
     /// <summary>Lazily reads entries, starting with that of an ID. The caller must stop at the last one.</summary>
     public IEnumerable<RegisterEntry> ReadEntries(PeriodRow period, long id, bool isDescending)
@@ -184,7 +197,11 @@ internal sealed partial class Register
         return isDescending ? FindRange(descending: true)?.LastId : following?.FirstId;
 
         RegisterEntry? FindRange(bool descending) =>
-            FindFirst(_history.Scan(Row.RegisterName, GetRangePartition(period), (ulong)id, descending).Select(RegisterEntry.Read));
+            FindFirst(
+                _history
+                    .Scan(Row.RegisterName, GetRangePartition(period), (ulong)id, descending)
+                    .Select(RegisterEntry.Read)
+            );
     }
 
     private DateOnly FindLastValidDate(PeriodRow period)

@@ -113,8 +113,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     }
 
     /// <summary>Returns the first days of the periods that have entries, in order.</summary>
-    public IEnumerable<DateOnly> FindPeriodsWithEntries() =>
-        FindPeriodsWithNumbers(Row.TrimmedBefore);
+    public IEnumerable<DateOnly> FindPeriodsWithEntries() => FindPeriodsWithNumbers(Row.TrimmedBefore);
 
     /// <summary>
     /// Sets the format for one period and all later periods. It replaces any formats that were scheduled for those

@@ -15,7 +15,6 @@ public abstract record RegisterCommand(string RegisterName) : Command
     /// </summary>
     public const int MaxNumbersPerCommand = 1000;
 
-
     public override string TargetName => RegisterName;
 
     private protected static string? ValidatePeriodName(string? name) =>

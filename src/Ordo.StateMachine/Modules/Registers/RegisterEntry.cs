@@ -53,7 +53,11 @@ internal readonly record struct RegisterEntry(
             NumberFormatRow.ReadDate(ref reader),
             reader.ReadString(),
             (long)reader.ReadVarUInt64()
-        ) { Reference = reader.ReadString(), Reason = reader.ReadString() };
+        )
+        {
+            Reference = reader.ReadString(),
+            Reason = reader.ReadString(),
+        };
         return reader.IsFullyConsumed && (entry.IsRange || entry.Kind == RegisterEntryKind.Issued)
             ? entry
             : throw new HistoryReadException($"The register entry at {record.Key} is malformed.");

@@ -15,13 +15,16 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
 
     public CommandResult PreviewAdvance(string afterNumber) => table.PreviewAdvance(register, afterNumber);
 
-    public CommandResult Skip(IReadOnlyList<string> numbers, string reason, CommandContext context) =>
-        table.AddRanges(register, numbers, RegisterEntryKind.Skipped, reason, context);
+    public CommandResult Advance(string afterNumber, string reason, CommandContext context) =>
+        table.AddRanges(register, [afterNumber], RegisterEntryKind.Skipped, reason, isAdvance: true, context);
 
-    public CommandResult AccountFor(IReadOnlyList<string> numbers, long backupTimeMs, CommandContext context)
+    public CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, long? backupTimeMs, CommandContext context)
     {
-        var reason = $"In use, but missing from the backup of {TimestampFormat.Format(backupTimeMs)}.";
-        return table.AddRanges(register, numbers, RegisterEntryKind.Restored, reason, context);
+        // Without a suspension, nothing shows that a restore has lost the numbers.
+        var (kind, reason) = backupTimeMs is { } timeMs
+            ? (RegisterEntryKind.Restored, $"In use, but missing from the backup of {TimestampFormat.Format(timeMs)}.")
+            : (RegisterEntryKind.Skipped, "Reported as in use while the sequence was not suspended.");
+        return table.AddRanges(register, numbers, kind, reason, isAdvance: false, context);
     }
 
     public bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info) =>

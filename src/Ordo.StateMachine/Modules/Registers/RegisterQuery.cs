@@ -35,7 +35,9 @@ public sealed record RegisterQuery(
     public string AfterNumber { get; init; } = "";
 
     internal bool MayMatch(in PeriodRow period) =>
-        (Series.Length == 0 || period.Series == Series) && (IsVoid != true || period.VoidedCount > 0) && (!OnlyExceptions || period.VoidedCount + period.SkippedCount + period.RestoredCount > 0);
+        (Series.Length == 0 || period.Series == Series)
+        && (IsVoid != true || period.VoidedCount > 0)
+        && (!OnlyExceptions || period.VoidedCount + period.SkippedCount + period.RestoredCount > 0);
 
     /// <remarks>A restored number normally has its own row, because it belongs to a document.</remarks>
     internal bool ShowsAsOneRow(in RegisterEntry entry) =>
@@ -43,7 +45,10 @@ public sealed record RegisterQuery(
 
     /// <remarks>A range has no dates. It matches all dates of its period, so that no gap is unexplained.</remarks>
     internal bool Matches(in RegisterEntry entry, bool isVoid) =>
-        (IsVoid is null || IsVoid == isVoid) && (!OnlyExceptions || isVoid || entry.IsRange) && (Reference.Length == 0 || entry.Reference == Reference) && (entry.IsRange || MatchesDate(entry.DocumentDate));
+        (IsVoid is null || IsVoid == isVoid)
+        && (!OnlyExceptions || isVoid || entry.IsRange)
+        && (Reference.Length == 0 || entry.Reference == Reference)
+        && (entry.IsRange || MatchesDate(entry.DocumentDate));
 
     private bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || date <= to);

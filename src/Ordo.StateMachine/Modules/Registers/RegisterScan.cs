@@ -83,7 +83,9 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
         }
 
         var remaining = new IdRange(above + 1, last, query.IsDescending);
-        return query.IsVoid == true || query.OnlyExceptions ? TryReadExceptions(period, remaining) : TryReadAll(period, remaining);
+        return query.IsVoid == true || query.OnlyExceptions
+            ? TryReadExceptions(period, remaining)
+            : TryReadAll(period, remaining);
     }
 
     /// <summary>Jumps from one void or range to the next, without reading the issued numbers between them.</summary>
@@ -98,7 +100,8 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
             }
 
             var nextVoid = ReadVoids(period, remaining).Cast<VoidEntry?>().FirstOrDefault();
-            var nextInRange = query.IsVoid == true ? null : register.FindIdInRange(period, remaining.Next, query.IsDescending);
+            var nextInRange =
+                query.IsVoid == true ? null : register.FindIdInRange(period, remaining.Next, query.IsDescending);
             long?[] candidates = [nextVoid?.Id, nextInRange];
             var nearest = query.IsDescending ? candidates.Max() : candidates.Min();
             if (nearest is not { } id || remaining.From(id).IsEmpty)

@@ -77,12 +77,7 @@ internal sealed partial class RegisterTable
     /// retention, the date may differ, as in a retry after midnight. After it, a date that could not have produced the
     /// entry also suggests another document, such as order 1 of the next year.
     /// </remarks>
-    private static bool IsRetry(
-        Register register,
-        in RegisterNumber stored,
-        IssueNumbersCommand request,
-        long timeMs
-    )
+    private static bool IsRetry(Register register, in RegisterNumber stored, IssueNumbersCommand request, long timeMs)
     {
         var (period, _, entry) = stored;
         var (_, date, count, _, series, reference) = request;

@@ -49,7 +49,10 @@ internal sealed partial class RegisterTable
         }
 
         return register.Row.PeriodRule.TryParsePeriodName(period, out var start)
-            ? (CommandStatus.Ok, [.. register.Periods.EnumerateSeries(start).Select(row => DescribePeriod(register, row))])
+            ? (
+                CommandStatus.Ok,
+                [.. register.Periods.EnumerateSeries(start).Select(row => DescribePeriod(register, row))]
+            )
             : (CommandStatus.PeriodNotFound, []);
     }
 

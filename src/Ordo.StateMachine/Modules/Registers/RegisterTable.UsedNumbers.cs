@@ -11,7 +11,7 @@ internal sealed partial class RegisterTable
 {
     internal CommandResult PreviewAdvance(Register register, string text)
     {
-        if (ParseEndOfRange(register, text, RegisterEntryKind.Skipped, out var number) is { } invalid)
+        if (ParseEndOfRange(register, text, isAdvance: true, out var number) is { } invalid)
         {
             return invalid;
         }
@@ -24,13 +24,20 @@ internal sealed partial class RegisterTable
         );
     }
 
-    internal CommandResult AddRanges(Register register, IReadOnlyList<string> numbers, RegisterEntryKind kind, string reason, CommandContext context)
+    internal CommandResult AddRanges(
+        Register register,
+        IReadOnlyList<string> numbers,
+        RegisterEntryKind kind,
+        string reason,
+        bool isAdvance,
+        CommandContext context
+    )
     {
         // The order decides which index each new series gets, so it must be the same on all members.
         var raises = new SortedDictionary<PeriodKey, ParsedNumber>();
         foreach (var text in numbers)
         {
-            if (ParseEndOfRange(register, text, kind, out var number) is { } invalid)
+            if (ParseEndOfRange(register, text, isAdvance, out var number) is { } invalid)
             {
                 return invalid;
             }
@@ -61,7 +68,7 @@ internal sealed partial class RegisterTable
     }
 
     /// <summary>Returns a rejection unless a range may end at the number with this text.</summary>
-    private CommandResult? ParseEndOfRange(Register register, string text, RegisterEntryKind kind, out ParsedNumber number)
+    private CommandResult? ParseEndOfRange(Register register, string text, bool isAdvance, out ParsedNumber number)
     {
         services.Work.CountRecords(register.FormatRows.Count);
         var parsed = register.ParseNumber(text);
@@ -73,15 +80,17 @@ internal sealed partial class RegisterTable
                 new UnrecognizedNumber(text, register.FormatRows[^1].FormatPattern)
             ),
             { Id: long.MaxValue } => CommandResult.FromStatus(CommandStatus.SequenceExhausted),
-            _ => CheckLength(register, text) ?? register.Series.Check(number.Series) ?? CheckDistance(register, text, kind, number),
+            _ => CheckLength(register, text)
+                ?? register.Series.Check(number.Series)
+                ?? CheckDistance(register, text, isAdvance, number),
         };
     }
 
-    private static CommandResult? CheckDistance(Register register, string text, RegisterEntryKind kind, ParsedNumber number)
+    private static CommandResult? CheckDistance(Register register, string text, bool isAdvance, ParsedNumber number)
     {
         // An unused period may continue the counter of another system, however high that is.
         var period = register.GetOrDraftPeriod(register.GetPeriodKey(number.Date, number.Series), owner: 0);
-        var isUnlimited = kind == RegisterEntryKind.Skipped && period.LastIssuedId < period.StartId + period.SkippedCount;
+        var isUnlimited = isAdvance && period.LastIssuedId < period.StartId + period.SkippedCount;
         if (isUnlimited || number.Id - period.LastIssuedId <= RegisterRules.MaxNumbersPerRange)
         {
             return null;

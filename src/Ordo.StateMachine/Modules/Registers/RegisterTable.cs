@@ -105,7 +105,10 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             date,
             Encoding.ASCII.GetString(request.IdempotencyKey),
             KeyExpiresAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
-        ) { Reference = request.Reference };
+        )
+        {
+            Reference = request.Reference,
+        };
         register.AddEntry(period, entry, request.IdempotencyKeyDigest, context.OwnerUserId, _scratch);
         context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
         var template = register.GetNumberTemplate(date, request.Series);

@@ -16,11 +16,12 @@ internal interface INumbering
     /// <inheritdoc cref="ISequencesView.PreviewAdvance"/>
     CommandResult PreviewAdvance(string afterNumber);
 
-    /// <summary>Raises the counters past some numbers, and records the passed ones as skipped.</summary>
-    CommandResult Skip(IReadOnlyList<string> numbers, string reason, CommandContext context);
+    /// <summary>Raises a counter past a number, and records the passed numbers as skipped.</summary>
+    CommandResult Advance(string afterNumber, string reason, CommandContext context);
 
-    /// <summary>Raises the counters past numbers that were issued after the restored backup was taken.</summary>
-    CommandResult AccountFor(IReadOnlyList<string> numbers, long backupTimeMs, CommandContext context);
+    /// <summary>Raises the counters past numbers that are in use.</summary>
+    /// <param name="backupTimeMs">The time of the restored backup, or null if the sequence is not suspended.</param>
+    CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, long? backupTimeMs, CommandContext context);
 
     /// <summary>Finds the numbers of an idempotency key. Returns false if the key is unknown or trimmed.</summary>
     bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info);

@@ -13,9 +13,14 @@ public sealed record AdvanceSequenceCommand(string Name, string AfterNumber, str
     public override string TargetName => Name;
 
     internal static CommandDefinition<AdvanceSequenceCommand> Definition { get; } =
-        new(kind: 7, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadString()));
+        new(kind: 7, Permission.Admin, static (name, ref reader) =>
+            new(name, reader.ReadString(), reader.ReadString())
+        );
 
-    public override string? Validate() => SequenceRules.ValidateName(Name) ?? SequenceRules.ValidateNumber(AfterNumber) ?? (Reason.Length > 0 ? SequenceRules.ValidateReason(Reason) : null);
+    public override string? Validate() =>
+        SequenceRules.ValidateName(Name)
+        ?? SequenceRules.ValidateNumber(AfterNumber)
+        ?? (Reason.Length > 0 ? SequenceRules.ValidateReason(Reason) : null);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 

@@ -123,7 +123,8 @@ public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumb
         writer.WriteVarInt64(SkippedCount);
     }
 
-    private static AdvancedSequence Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString(), reader.ReadVarInt64());
+    private static AdvancedSequence Read(ref ByteReader reader) =>
+        new(reader.ReadString(), reader.ReadString(), reader.ReadVarInt64());
 }
 
 /// <summary>Whether a command has raised a counter or ended a suspension.</summary>

@@ -10,9 +10,6 @@ namespace Ordo.StateMachine;
 // changes nothing.
 internal sealed partial class SequenceTable
 {
-    /// <summary>Without a suspension, nothing shows that a restore has lost the numbers.</summary>
-    private const string ResumeWithoutSuspensionReason = "Reported as in use while the sequence was not suspended.";
-
     private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Tracker);
 
     private Suspension InitialSuspension => _suspendedNames.Row?.Suspension ?? Suspension.None;
@@ -82,7 +79,10 @@ internal sealed partial class SequenceTable
             return preview;
         }
 
-        var result = Skip(Find(command.Name)!, [command.AfterNumber], command.Reason, context);
+        var sequence = Find(command.Name)!;
+        var result = sequence.Numbering is { } numbering
+            ? numbering.Advance(command.AfterNumber, command.Reason, context)
+            : RecordUsedIds(sequence, [command.AfterNumber]);
         return result.Status == CommandStatus.Ok ? preview : result;
     }
 
@@ -95,9 +95,9 @@ internal sealed partial class SequenceTable
 
         var result = command.Evidence switch
         {
-            ResumeEvidence.UsedNumbers used when sequence is { Row.IsSuspended: true, Numbering: { } numbering } =>
-                numbering.AccountFor(used.Numbers, BackupTimeMs!.Value, context),
-            ResumeEvidence.UsedNumbers used => Skip(sequence, used.Numbers, ResumeWithoutSuspensionReason, context),
+            ResumeEvidence.UsedNumbers used => sequence.Numbering is { } numbering
+                ? numbering.RecordUsedNumbers(used.Numbers, sequence.Row.IsSuspended ? BackupTimeMs : null, context)
+                : RecordUsedIds(sequence, used.Numbers),
             _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
             ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
                 ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed)
@@ -149,10 +149,8 @@ internal sealed partial class SequenceTable
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 
-    private CommandResult Skip(Sequence sequence, IReadOnlyList<string> numbers, string reason, CommandContext context) =>
-        sequence.Numbering is { } numbering
-            ? numbering.Skip(numbers, reason, context)
-            : SkipPastIds(sequence.Row, numbers, out var raised) ?? Raise(sequence, raised);
+    private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers) =>
+        SkipPastIds(sequence.Row, numbers, out var raised) ?? Raise(sequence, raised);
 
     /// <summary>Computes the row that continues after the highest of some IDs, or returns a rejection.</summary>
     private CommandResult? SkipPastIds(in SequenceState row, IReadOnlyList<string> numbers, out SequenceState raised)

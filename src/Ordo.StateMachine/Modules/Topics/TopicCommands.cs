@@ -229,7 +229,10 @@ public sealed record UpdateRetentionCommand(
         );
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate() ?? ValidateKeyRetention(KeyRetentionMs) ?? (TopicName == AuditRules.TopicName ? ValidateForAuditLog() : null);
+        TopicRules.ValidateName(TopicName)
+        ?? ApplyTo(default).Validate()
+        ?? ValidateKeyRetention(KeyRetentionMs)
+        ?? (TopicName == AuditRules.TopicName ? ValidateForAuditLog() : null);
 
     internal TopicRetention ApplyTo(TopicRetention current) =>
         new(
@@ -256,7 +259,8 @@ public sealed record UpdateRetentionCommand(
     }
 
     private string? ValidateForAuditLog() =>
-        ApplyTo(default) is { MaxMessages: 0, MaxBytes: 0, RequireCheckpoint: false, MaxAgeMs: 0 or >= AuditRules.MinRetentionMs }
+        ApplyTo(default)
+            is { MaxMessages: 0, MaxBytes: 0, RequireCheckpoint: false, MaxAgeMs: 0 or >= AuditRules.MinRetentionMs }
             ? null
             : "The audit log can be limited only by age. Use a maximum age of at least 30 days, or none.";
 }
@@ -292,7 +296,8 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
             new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
         );
 
-    public override string? Validate() => TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(BeforeOffset);
+    public override string? Validate() =>
+        TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(BeforeOffset);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("before", BeforeOffset)];
 
@@ -316,7 +321,8 @@ public sealed record SkipMessageCommand(string TopicName, long Offset, ulong Top
             new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
         );
 
-    public override string? Validate() => TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(Offset);
+    public override string? Validate() =>
+        TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(Offset);
 
     public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 

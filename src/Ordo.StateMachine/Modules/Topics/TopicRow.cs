@@ -16,7 +16,8 @@ internal readonly record struct TopicRow(
 {
     public bool IsAuditLog => Name == AuditRules.TopicName;
 
-    public Charge Charge => IsAuditLog ? Charge.None : new(QuotaResource.Topics, OwnerUserId, TopicFootprint.ForTopic(Name.Length));
+    public Charge Charge =>
+        IsAuditLog ? Charge.None : new(QuotaResource.Topics, OwnerUserId, TopicFootprint.ForTopic(Name.Length));
 
     public void WriteTo(ByteWriter writer)
     {

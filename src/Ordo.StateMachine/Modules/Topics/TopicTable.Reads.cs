@@ -92,7 +92,8 @@ internal sealed partial class TopicTable
 
     public IReadOnlyList<TopicDescription> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
 
-    public IEnumerable<TopicDescription> EnumerateAfter(string after) => _topics.EnumerateAfter(after).Where(static topic => !topic.Row.IsAuditLog).Select(Describe);
+    public IEnumerable<TopicDescription> EnumerateAfter(string after) =>
+        _topics.EnumerateAfter(after).Where(static topic => !topic.Row.IsAuditLog).Select(Describe);
 
     private static TopicDescription Describe(Topic topic) =>
         new(
