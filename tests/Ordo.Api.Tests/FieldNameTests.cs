@@ -131,7 +131,7 @@ public sealed class FieldNameTests
     public void Written_JSON_has_exactly_the_fields_of_the_messages() =>
         Assert.All(Protos.Messages, type =>
             AssertSameNames(
-                GetFieldNames(type).Except(["session"]),
+                GetFieldNames(type),
                 type.Fields.InDeclarationOrder().SelectMany(field => GetKeys(WriteMessageWith(field)))
             )
         );

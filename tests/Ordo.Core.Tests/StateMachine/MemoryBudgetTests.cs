@@ -30,7 +30,7 @@ public sealed class MemoryBudgetTests
 
     /// <summary>Each kind, with counts of numbers that take about 0, 5 and 65 percent of the budget.</summary>
     public static MatrixTheoryData<string, int> AllKindsAndSizes =>
-        new(AllKinds.Select(row => row.Data), [0, 700, 9000]);
+        new(AllKinds.Select(row => row.Data), [0, 620, 8000]);
 
     private IQuotasView Quotas => _driver.State.Quotas;
 

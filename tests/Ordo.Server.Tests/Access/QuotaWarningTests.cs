@@ -148,7 +148,12 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         await WaitForMetricsAsync(metrics => !metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
         var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!.AsArray();
         var deleted = quotas.Where(quota => (string?)quota!["user"] == "(deleted)");
-        long[] memoryAndDisk = [(long)quotas[0]!["bytes"]!, (long)quotas[1]!["bytes"]!];
+        var bytesOfAuditRecords = quotas
+            .Where(quota => (string?)quota!["user"] is "root" or "(none)")
+            .ToLookup(quota => (string?)quota!["resource"], quota => (long)quota!["bytes"]!);
+        var memoryAndDisk = quotas
+            .Take(2)
+            .Select(total => (long)total!["bytes"]! - bytesOfAuditRecords[(string?)total["resource"]].Sum());
         Assert.Equal(memoryAndDisk, deleted.Select(quota => (long)quota!["bytes"]!));
     }
 
@@ -172,7 +177,11 @@ public sealed class QuotaWarningTests : IAsyncLifetime
                     })
             );
 
-            await WaitForMetricsAsync(metrics => metrics.AsSpan().Count($",user=\"round-{round}-") == usersPerRound);
+            // The audit records of creating the users make the admin one of the largest.
+            await WaitForMetricsAsync(metrics =>
+                metrics.AsSpan().Count($",user=\"round-{round}-") + metrics.AsSpan().Count(",user=\"root\"")
+                == usersPerRound
+            );
             Assert.Equal(usersPerRound, (await GetMetricsAsync(_admin)).AsSpan().Count(",user="));
         }
     }

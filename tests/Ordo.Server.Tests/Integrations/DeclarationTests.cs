@@ -75,7 +75,10 @@ public sealed class DeclarationTests : IAsyncDisposable
         using var first = BuildHost(services => Declare(services).AddOrdoClient());
         await first.StartAsync(Cancellation);
         await GetClient(first).GetSequence("tickets").NextAsync(Cancellation);
-        await GetClient(first).GetSequence("invoices").AdvanceAsync("INV-2026-900", cancellationToken: Cancellation);
+        var invoices = GetClient(first).GetSequence("invoices");
+        await invoices.AdvanceAsync("INV-2026-900", cancellationToken: Cancellation);
+        await invoices.ClosePeriodAsync("2026", Cancellation);
+        await invoices.TrimAsync("2026", Cancellation);
         var sequence = GetClient(first).GetSequence(name);
         Assert.True(await sequence.DeleteAsync(Cancellation));
 

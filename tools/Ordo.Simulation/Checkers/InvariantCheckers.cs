@@ -158,7 +158,7 @@ internal sealed class InvariantCheckers
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            ClusterConfigurationCodec.ApplyLogEntry(_referenceState, entry.Command.Span);
+            ClusterConfigurationCodec.ApplyLogEntry(_referenceState, entry.Command.Span, _referenceEvents);
             SnapshotEquivalenceChecker?.OnClusterConfigurationApplied(entry.Command.Span);
             ClusterConfigurationCodec.ApplyLogEntry(_batchedState, entry.Command.Span);
             StateConsistencyChecker.AddReferenceHash(_batchedState.Hash);

@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "6ffe837dfe1567ff533cc2bd3faabaa7949fbf98";
+    private const string BaselineCommit = "b17d88c52186537d3850c12e6fb64206e9e270bb";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
