@@ -34,6 +34,8 @@ internal static class AuditText
             ("key", entry.IdempotencyKey),
             ("reference", entry.Reference),
             ("reason", entry.VoidReason ?? entry.Reason),
+            ("createdBy", isVoid && entry.Date is null ? entry.CreatedBy : null),
+            ("earlierReason", isVoid ? entry.Reason : null),
         ]);
         var line = $"{entry.Number, -16}  {date, -10}  {kind, -8}  {time}  {user, -11}  {details}";
         return LineSanitizer.Sanitize(line.TrimEnd());

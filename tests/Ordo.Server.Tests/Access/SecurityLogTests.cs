@@ -38,8 +38,8 @@ public sealed class SecurityLogTests
         await grpc.GetSequence("a").DeleteAsync(cancellation);
         await app.FailsAsync(ZkError.NoAuth, Create("/other"));
         await app.FailsAsync(ZkError.NoNode, SetAcl("/app", [Acl.World()]));
-        var stranger = await member.ConnectAsync(ping: false);
-        await stranger.FailsAsync(ZkError.AuthFailed, Auth("digest", "app:token-of-nobody"));
+        var unknown = await member.ConnectAsync(ping: false);
+        await unknown.FailsAsync(ZkError.AuthFailed, Auth("digest", "app:token-of-nobody"));
         await grpc.Admin.BackupAsync(Stream.Null, cancellationToken: cancellation);
         await member.Log.WaitForMessageAsync(LogLevel.Information, "action=Backup");
 
@@ -69,19 +69,19 @@ public sealed class SecurityLogTests
         using var logger = new RecordingLogger();
         var clock = new TestClock();
         var log = new SecurityLog(logger, clock);
-        var stranger = new RequestSource(SecurityLog.UnknownUser, "http", Address: null);
-        var app = stranger with { User = "app" };
+        var unknown = new RequestSource(SecurityLog.UnknownUser, "http", Address: null);
+        var app = unknown with { User = "app" };
 
         for (var i = 0; i < 5000; i++)
         {
-            log.Write(stranger, "Backup", OrdoErrorCode.Unauthenticated, $"\"\n{i}{new string('x', 1000)}");
+            log.Write(unknown, "Backup", OrdoErrorCode.Unauthenticated, $"\"\n{i}{new string('x', 1000)}");
         }
 
         log.Write(app, "Backup", OrdoErrorCode.Forbidden, "");
         log.Write(app, "Backup", error: null, "");
         log.Write(app, "Backup", error: null, "");
         clock.Advance(TimeSpan.FromSeconds(5));
-        log.Write(stranger, "Backup", OrdoErrorCode.Unauthenticated, "last");
+        log.Write(unknown, "Backup", OrdoErrorCode.Unauthenticated, "last");
         await logger.WaitForMessageAsync(LogLevel.Information, "last");
 
         Assert.Collection(

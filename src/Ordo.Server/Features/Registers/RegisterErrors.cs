@@ -38,8 +38,8 @@ internal static class RegisterErrors
             CommandStatus.NumberVoided => NumbersVoided(result.GetPayload<IssuedIds>()),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NotFound,
-                $"'{name}' has issued no {DescribeNumber(command, number)}. To list the issued numbers, "
-                    + $"run 'ordo seq register {name}'."
+                $"'{name}' has issued no {DescribeNumber(command, number)}. A number must be written in full. "
+                    + $"To list the issued numbers, run 'ordo seq register {name}'."
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.FormatMismatch,

@@ -95,7 +95,7 @@ internal sealed class FeatureMetrics : IStateListener
                 case IdsIssued issued:
                     ids += issued.Count;
                     break;
-                case MessagesPublished published:
+                case MessagesPublished { TopicName: not AuditRules.TopicName } published:
                     messages += published.Count;
                     break;
             }

@@ -11,6 +11,6 @@ internal interface IAuditor
         CommandContext context
     );
 
-    /// <summary>Records a change that is no command. It ignores the quota.</summary>
+    /// <summary>Records a change that is not a command. It ignores the quota.</summary>
     void Append(AuditRecord record, CommandContext context);
 }

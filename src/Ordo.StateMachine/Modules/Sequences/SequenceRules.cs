@@ -51,7 +51,9 @@ public static class SequenceRules
     public static string? ValidateReference(string? text) => ValidateLine(text, "reference", MaxReferenceLength);
 
     private static string? ValidateLine(string? text, string subject, int maxLength) =>
-        !string.IsNullOrWhiteSpace(text) && text.Length <= maxLength && !text.Any(char.IsControl)
+        !string.IsNullOrWhiteSpace(text) && text.Length <= maxLength && !text.Any(IsControlOrLineSeparator)
             ? null
             : $"A {subject} must be 1 to {maxLength} characters on one line.";
+
+    private static bool IsControlOrLineSeparator(char c) => char.IsControl(c) || c is '\u2028' or '\u2029';
 }

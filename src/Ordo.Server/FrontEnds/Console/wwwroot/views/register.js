@@ -120,8 +120,11 @@ function explain({ kind, date, createdAt, createdBy, reason, voidedAt, voidedBy,
   return html`<div>${voiding}${line(creation, createdAt, createdBy, reason)}</div>`;
 }
 
+const formatNumbers = ({ number, lastNumber }) =>
+  html`<code>${number}${lastNumber && html` <br />to ${lastNumber}`}</code>`;
+
 export const entryColumns = [
-  ['Number', row => html`<code>${row.number}${row.lastNumber && ` to ${row.lastNumber}`}</code>`, 'identifier'],
+  ['Number', formatNumbers, 'identifier'],
   ['Status', ({ kind }) => badge(kind, kindTones[kind]), 'compact'],
   ['When, who and why', explain],
   ['Date', entry => entry.date, 'compact'],
