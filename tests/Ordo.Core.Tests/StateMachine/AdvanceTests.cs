@@ -65,6 +65,12 @@ public sealed class AdvanceTests
     }
 
     [Fact]
+    public void Reason_must_be_one_line() =>
+        Assert.All("\n\u0085\u2028\u2029", separator =>
+            Assert.NotNull(new AdvanceSequenceCommand(Name, "R-2026-1", $"a{separator}b").Validate())
+        );
+
+    [Fact]
     public void Only_an_advance_may_raise_an_unused_period_by_any_distance()
     {
         _driver.Require(Yearly);

@@ -109,8 +109,8 @@ public sealed class LockSnapshotTests
     {
         var seed = TestSeed.Get();
         var random = new SeededRandom((ulong)seed);
-        var limits = new StateLimits { MaxLeases = 8 };
-        var original = new StateMachineDriver(new OrdoState(limits));
+        var modules = TestModules.Unaudited.WithLimits(new StateLimits { MaxLeases = 8 });
+        var original = new StateMachineDriver(new OrdoState(modules));
         original.SenderPrincipal = original
             .CreateOrUpdateUserWithPermission("root", Permission.Admin, quotaPercent: 100)
             .TokenPrincipal;
@@ -123,7 +123,7 @@ public sealed class LockSnapshotTests
             var result = original.Apply(command);
 
             // The snapshot is written after the command, which must not affect it.
-            var copy = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(snapshot.ToBytes(), limits))
+            var copy = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(snapshot.ToBytes(), modules))
             {
                 ClusterTimeMs = original.ClusterTimeMs,
             };
