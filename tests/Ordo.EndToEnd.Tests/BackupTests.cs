@@ -237,17 +237,10 @@ public sealed class BackupTests(SharedMember shared)
             line.Contains("open to everyone", StringComparison.Ordinal)
         );
 
-        var state = new OrdoState();
-        AccessRule[] admin = [new(Permission.Admin, "")];
-        ClusterRestore.ApplyUserChanges(
-            state,
-            [new CreateUserCommand("boss", default, admin), new CreateUserCommand("fired", default, admin)],
-            DateTimeOffset.UtcNow
-        );
-        await using (var file = File.Create(Path.Combine(cluster.WorkingDirectory, "users.backup")))
-        {
-            BackupFile.Write(Guid.NewGuid(), state, file.Write);
-        }
+        var bossToken = await cluster.RunOrdoAndGetOutputAsync("user", "create", "boss", "--admin", "");
+        File.WriteAllLines(Path.Combine(cluster.WorkingDirectory, "token"), bossToken);
+        await cluster.RunOrdoAndGetOutputAsync("user", "create", "fired", "--admin", "", "--token-file", "token");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "users.backup", "--token-file", "token");
 
         var report = await RestoreAsync("users.backup", "all");
         Assert.Contains("These users return with their old tokens: boss, fired.", report);

@@ -89,7 +89,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         }
 
         await ExpectAsync("connect TOKEN=a=;endpoints=http://127.0.0.1:1/,[::1]:1,localhost:1; 1 1");
-        string[] commands = ["id a/b", "id a é", "range a 0", "number a 1999-01-01", "publish a/b 00", "lock a 0 0"];
+        string[] commands = ["id a/b", "id a é", "range a 0", "number a 1999-01-01 r", "publish a/b 00", "lock a 0 0"];
         foreach (var command in commands)
         {
             await ExpectAsync(command, "invalid-argument");
