@@ -72,6 +72,26 @@ tests:
           - { labels: '{alertname="OrdoQuotaAlmostUsed", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoCertificateExpires", severity="ticket"}', value: 1 }
 
+  - name: A slow or absent standby raises only its own alert
+    interval: 30s
+    input_series:
+      - { series: 'ordo_learner_lag_seconds{job="ordo-slow", instance="a"}', values: "45x40" }
+      - { series: 'ordo_disk_has_free_space{job="ordo-slow", instance="d", standby="true"}', values: "0x40" }
+      - { series: 'ordo_cluster_health{job="ordo-slow", instance="a"}', values: "1x40" }
+      - { series: 'ordo_cluster_health{job="ordo-slow", instance="d", standby="true"}', values: "3x40" }
+      - { series: 'ordo_learner_lag_seconds{job="ordo-absent", instance="a"}', values: "0+30x40" }
+      - { series: 'up{job="ordo-absent", instance="d", standby="true"}', values: "0x40" }
+      - { series: 'ordo_learner_lag_seconds{job="ordo", instance="a"}', values: "1 31 61 1x37" }
+      - { series: 'ordo_cluster_health{job="ordo", instance="a"}', values: "1x40" }
+      - { series: 'ordo_learner_lag_seconds{job="ordo", instance="cut-off"}', values: "0+30x40" }
+      - { series: 'ordo_cluster_health{job="ordo", instance="cut-off"}', values: "3x40" }
+    promql_expr_test:
+      - expr: count by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="OrdoStandbyLagging", job="ordo-slow"}', value: 1 }
+          - { labels: '{alertname="OrdoStandbyLagging", job="ordo-absent"}', value: 1 }
+
   - name: A member that keeps restarting raises an alert, but a single restart does not
     interval: 30s
     input_series:
@@ -155,17 +175,26 @@ tests:
               summary: "The members of ordo have run 2 versions for a day."
               action: "Finish the upgrade. New features are unavailable until all members are upgraded."
 
-  - name: A backup counts for a day, even if its member restarts
-    interval: 1h
+  - name: A backup counts for 45 minutes, even if its member restarts
+    interval: 1m
     input_series:
-      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="a"}', values: "0x9 36000x2 0x30" }
-      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="b"}', values: "0x42" }
+      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="a"}', values: "0x29 1800x2 0x60" }
+      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="b"}', values: "0x93" }
     alert_rule_test:
-      - { alertname: OrdoBackupOld, eval_time: 35h }
+      - { alertname: OrdoBackupOld, eval_time: 74m }
       - alertname: OrdoBackupOld
-        eval_time: 37h
-        exp_alerts:
+        eval_time: 77m
+        exp_alerts: &backupOld
           - exp_labels: { job: ordo, severity: ticket }
             exp_annotations:
-              summary: "No backup of cluster ordo has been stored in the last day."
+              summary: "No backup of cluster ordo has been confirmed in the last 30 minutes."
               action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."
+
+  - name: A cluster raises the backup alert until its first backup
+    interval: 1m
+    input_series:
+      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="a"}', values: "_x60 0x19 4800x5" }
+    alert_rule_test:
+      - { alertname: OrdoBackupOld, eval_time: 74m }
+      - { alertname: OrdoBackupOld, eval_time: 76m, exp_alerts: *backupOld }
+      - { alertname: OrdoBackupOld, eval_time: 81m }

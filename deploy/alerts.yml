@@ -5,6 +5,8 @@
 #       static_configs: [{ targets: ["10.0.0.1:7410", "10.0.0.2:7410", "10.0.0.3:7410"] }]
 #   rule_files: [alerts.yml]
 #
+# Give the target of a standby the label `standby: "true"`, so that its failure does not page anyone.
+#
 # Severity `page` needs immediate action, because requests are failing or another failure could cost the quorum.
 # Severity `ticket` can wait for working hours.
 groups:
@@ -24,17 +26,26 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: "Cluster {{ $labels.job }} is degraded, because a voter is down, keeps restarting, or has not caught up."
+          summary: "Cluster {{ $labels.job }} is degraded, because a voter is not working, or another cluster answers at a peer address."
           action: "Run 'ordo cluster health'. It names the members concerned, and their problems."
 
       # The average also catches a member that keeps restarting, such as a learner that the data has outgrown.
       - alert: OrdoMemberDown
-        expr: avg_over_time(up{job=~"ordo.*"}[2m]) < 0.7 or ordo_running == 0
+        expr: avg_over_time(up{job=~"ordo.*", standby=""}[2m]) < 0.7 or ordo_running{standby=""} == 0
         for: 3m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is down or has not joined its cluster."
           action: "Check the member's log and /health/ready. If its disk is lost, run 'ordo cluster replace N'."
+
+      # The voters measure the lag, so the standby need not be scraped. A voter that is cut off does not count.
+      - alert: OrdoStandbyLagging
+        expr: max by (job) (ordo_learner_lag_seconds unless ordo_cluster_health == 3) > 30
+        for: 2m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A learner of cluster {{ $labels.job }} is up to {{ $value | humanizeDuration }} behind, or is unreachable."
+          action: "Find it with 'ordo cluster status'. Check its log, its disk and the link to its site."
 
       - alert: OrdoLeaderChanges
         expr: increase(ordo_leader_changes_total[15m]) > 5
@@ -70,7 +81,7 @@ groups:
           action: "When your file of used numbers covers the whole cluster, run 'ordo seq resume --used FILE --all'."
 
       - alert: OrdoDiskFull
-        expr: ordo_disk_has_free_space == 0
+        expr: ordo_disk_has_free_space{standby=""} == 0
         for: 1m
         labels: { severity: page }
         annotations:
@@ -168,12 +179,13 @@ groups:
           action: "Renew it, for example with 'ordo cluster configure'. The member reloads it without a restart."
 
       # A restarted member has forgotten its last backup, so the rule also looks at earlier samples.
+      # Backups run every five minutes. The margin allows for a full copy and its upload.
       - alert: OrdoBackupOld
-        expr: time() - max by (job) (max_over_time(ordo_backup_confirmed_seconds[25h])) > 25 * 3600
-        for: 1h
+        expr: time() - max by (job) (max_over_time(ordo_backup_confirmed_seconds[30m])) > 30 * 60
+        for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "No backup of cluster {{ $labels.job }} has been stored in the last day."
+          summary: "No backup of cluster {{ $labels.job }} has been confirmed in the last 30 minutes."
           action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."
 
       - alert: OrdoVersionMismatch

@@ -76,15 +76,17 @@ monitoring:
   labels: {}
 
 backup:
-  # Adds a CronJob that writes backups to a volume. It verifies each one before it deletes an old one.
+  # Adds a CronJob that writes incremental backups to a volume of their own.
   enabled: false
   # A Secret whose key "token" belongs to a user with the backup permission. The default is NAME-backup.
   secretName: ""
-  schedule: "0 2 * * *"
-  keep: 7
+  # The alert OrdoBackupOld expects a backup at least every 30 minutes.
+  schedule: "*/5 * * * *"
+  # How many of the latest backups to keep, and for how many days to keep a daily one.
+  keep: 12
+  keepDaily: 7
   storage:
-    # Each backup is as large as the data of a member. The job needs space for one more than it keeps, and its node
-    # needs ephemeral storage for one.
+    # Backups share their unchanged files. Start with ten times the size of a member's data.
     size: 30Gi
     className: ""
 

@@ -54,8 +54,12 @@
   items:
     - name: Install a cluster on three machines
       href: runbooks/three-machines.md
-    - name: Back up and restore
-      href: runbooks/back-up-and-restore.md
+    - name: Back up a cluster
+      href: runbooks/back-up.md
+    - name: Restore a backup
+      href: runbooks/restore.md
+    - name: Run a standby in another site
+      href: runbooks/standby.md
     - name: Upgrade a cluster
       href: runbooks/upgrade.md
     - name: Add or remove a machine

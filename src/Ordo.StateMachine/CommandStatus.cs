@@ -106,6 +106,9 @@ public enum CommandStatus
     /// <summary>The sequence has a register, whose idempotency keys cannot be expired.</summary>
     KeysArePermanent = 41,
 
+    /// <summary>The sequence has already resumed with a smaller margin than the requested one.</summary>
+    SkipTooLate = 42,
+
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,
 

@@ -54,6 +54,9 @@ public sealed class FieldNameTests
         "OmittedSequence",
         "TopicStart",
         "UsedNumbers",
+        // These become a ResumePlan.
+        "RejectedNumber",
+        "ResumeCounter",
         // A client reads the audit log as a topic.
         "AuditRecord",
         // The client manages its session itself.

@@ -73,7 +73,7 @@ public sealed class UsageTests
     [InlineData("A reference must be", "next", "invoices", "--reference", "")]
     [InlineData("--since must be a time", "audit", "--since", "yesterday")]
     [InlineData("without a unit, not '20MB'", "topic", "create", "news", "--max-bytes", "20MB")]
-    [InlineData("--issued is empty", "seq", "check", "tickets", "--issued", "")]
+    [InlineData("--used is empty", "seq", "check", "tickets", "--used", "")]
     [InlineData("FILE|DIR is empty", "backup", "")]
     [InlineData("there is no 'ordo seq typo'", "help", "seq", "typo")]
     public void Invalid_arguments_are_a_usage_error(string expectedError, params string[] arguments)

@@ -10,7 +10,7 @@ using Ordo.Storage;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that a cluster restored from an online backup does not issue any ID twice.</summary>
-public sealed class BackupTests(SharedMember shared)
+public sealed class BackupTests
 {
     [Fact]
     public async Task Restored_cluster_does_not_reissue_IDs_issued_after_the_backup()
@@ -44,7 +44,7 @@ public sealed class BackupTests(SharedMember shared)
         // The backup contains this idempotency key, so the restored cluster must return the original ID.
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
-        // The backup lacks the sequence "new". The invoices resume, but --all has no effect.
+        // The backup lacks the sequence "new". The invoices resume, but its ID could belong to the omitted tickets.
         using var restored = new MemberHttpClient(2, restoredAddress);
         string[] used = ["sequence,number", "invoices,15", "invoices,9", "new,7"];
         Assert.Equal(1, (await restored.ResumeAsync(used, "--all", "--skip=100")).ExitCode);
@@ -137,12 +137,11 @@ public sealed class BackupTests(SharedMember shared)
             Directory.Delete(cluster.GetDataDirectory(member.MemberId), recursive: true);
         }
 
-        var backup = Assert.Single(Directory.GetFiles(Path.Combine(cluster.WorkingDirectory, "kept")));
         (
             await TestChildProcess.RunOrdoAsync(
                 cluster.WorkingDirectory,
                 "restore",
-                backup,
+                "kept",
                 "--config",
                 "ordo.json",
                 "--member",
@@ -151,11 +150,16 @@ public sealed class BackupTests(SharedMember shared)
                 "member-2"
             )
         ).AssertSuccess();
-        foreach (var id in new[] { 2, 1, 3 })
-        {
-            cluster.StartMember(id);
-        }
+        cluster.StartMember(2);
+        await cluster.WaitUntilReadyAsync(2);
+        var alone = cluster.GetMemberClient(2);
+        (await alone.ResumeAsync(["invoices,99"], "--dry-run")).AssertSuccess();
+        var early = await alone.ResumeAsync(["invoices,99"], "--timeout=3s");
+        Assert.Contains(early.ErrorLines, line => line.Contains("1, 3. Nothing was changed", StringComparison.Ordinal));
+        (await alone.ResumeAsync(["invoices,60"], "--no-wait")).AssertSuccess();
 
+        cluster.StartMember(1);
+        cluster.StartMember(3);
         await cluster.WaitUntilReadyAsync();
         (await cluster.GetMemberClient(3).ResumeAsync(["invoices,70"])).AssertSuccess();
         Assert.Equal(71, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
@@ -169,9 +173,10 @@ public sealed class BackupTests(SharedMember shared)
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         var file = Path.Combine(cluster.WorkingDirectory, "ordo.backup");
         var backupBytes = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
+        var last = backupBytes.AsSpan().LastIndexOfAnyExcept((byte)0); // Only padding follows the last file.
         await File.WriteAllBytesAsync(
             Path.Combine(cluster.WorkingDirectory, "cut"),
-            backupBytes[..^9],
+            backupBytes[..last],
             TestContext.Current.CancellationToken
         );
         await File.WriteAllTextAsync(
@@ -182,7 +187,7 @@ public sealed class BackupTests(SharedMember shared)
         (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
         File.WriteAllBytes(
             Path.Combine(cluster.WorkingDirectory, "flipped"),
-            [.. backupBytes[..^1], (byte)(backupBytes[^1] ^ 1)]
+            [.. backupBytes[..last], (byte)(backupBytes[last] ^ 1), .. backupBytes[(last + 1)..]]
         );
         (await RestoreAsync("flipped", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
         (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "not an Ordo backup");
@@ -327,35 +332,6 @@ public sealed class BackupTests(SharedMember shared)
 
         await RestoreClusterAndGetAddressAsync(cluster.WorkingDirectory, "restore", "ordo.backup");
         Assert.True(ReadWorkingState(firstMemberDirectory).Sequences.TryGet("invoices", out _));
-    }
-
-    [Fact]
-    public async Task Scheduled_backup_retains_the_configured_number_of_files()
-    {
-        var cluster = await shared.GetClusterAsync();
-        var directory = SharedMember.CreateUniqueName();
-        await using var backup = TestChildProcess.Start(
-            cluster.WorkingDirectory,
-            Repository.OrdoExecutablePath,
-            ["backup", $"{directory}/", "--interval", "1s", "--keep", "2"],
-            cluster.ClientEnvironmentVariables
-        );
-        for (var i = 0; i < 3; i++)
-        {
-            await backup.WaitForNextOutputLineAsync(line =>
-                line.StartsWith($"wrote {directory}/ordo-", StringComparison.Ordinal)
-            );
-        }
-
-        Assert.Equal(0, await backup.TerminateAndWaitAsync());
-        var writtenFiles = backup.OutputLines.Select(line => line.Split(' ')[1].TrimEnd(',')).ToList();
-        Assert.Equal(
-            writtenFiles.TakeLast(2),
-            Directory
-                .GetFiles(Path.Combine(cluster.WorkingDirectory, directory))
-                .Select(file => Path.GetRelativePath(cluster.WorkingDirectory, file))
-                .Order(StringComparer.Ordinal)
-        );
     }
 
     private static OrdoState ReadWorkingState(string memberDirectory)

@@ -118,7 +118,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             TestCancellationToken
         );
         var check = await cluster.RunOrdoAsync("seq", "check", sequence, "--issued", $"{sequence}-issued.csv");
-        Assert.Matches(@"description\nB-2 +issued, but not in the register$", string.Join('\n', check.OutputLines));
+        Assert.Matches(@"description\nB-2 +in use, but not in the register$", string.Join('\n', check.OutputLines));
 
         async Task<string> RunAsync(string command) =>
             string.Join('\n', await cluster.RunOrdoAndGetOutputAsync(command.Split(' ')));

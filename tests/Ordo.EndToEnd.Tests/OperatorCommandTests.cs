@@ -198,7 +198,7 @@ public sealed class OperatorCommandTests
         Assert.Contains("  tickets: last 7", await cluster.RunOrdoAndGetOutputAsync("backup", "verify", file));
 
         var bytes = File.ReadAllBytes(file);
-        bytes[bytes.Length / 2] ^= 1;
+        bytes[bytes.AsSpan().LastIndexOfAnyExcept((byte)0)] ^= 1;
         File.WriteAllBytes(file, bytes);
         (await cluster.RunOrdoAsync("backup", "verify", file)).AssertFailedWithOneErrorLine(1, "corrupt");
         (await cluster.RunOrdoAsync("backup", "verify")).AssertFailedWithOneErrorLine(2, "backup verify --help");

@@ -24,6 +24,19 @@ public sealed class OutputFileTests(SharedMember shared)
         );
 
     [Fact]
+    public Task Archive_can_be_read_from_a_pipe_or_extracted_with_tar() =>
+        RunAsync(
+            """
+            ordo backup archive
+            ordo backup verify <(cat archive) > expected
+            mkdir extracted
+            tar -xf archive -C extracted
+            ordo backup verify extracted | cmp - expected
+            ordo restore extracted --data restored --members 1
+            """
+        );
+
+    [Fact]
     public Task Commands_write_through_symbolic_links() =>
         RunAsync(
             """
@@ -43,10 +56,10 @@ public sealed class OutputFileTests(SharedMember shared)
             """
             mkdir -p backups real/inner real/backups
             ln -s real/inner linked
-            touch backups/ordo-{2020,2999}0101T000000Z.backup
+            touch backups/{00000001-2020,00000002-2999}0101T000000Z.manifest
             ordo backup linked/../backups/ --keep 1
-            test "$(find . -type f | wc -l)" = 1
-            ordo backup verify backups/*
+            test "$(find . -name '*.manifest' | wc -l)" = 1
+            ordo backup verify backups/00000003-*.manifest
             """
         );
 

@@ -85,7 +85,7 @@ public sealed class ResumeTests
     }
 
     [Fact]
-    public async Task A_row_that_the_cluster_rejects_blocks_its_sequence_and_all()
+    public async Task A_damaged_file_changes_nothing_and_a_bad_row_blocks_only_its_sequence()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         var member = cluster.GetMemberClient(1);
@@ -95,12 +95,28 @@ public sealed class ResumeTests
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         await cluster.ReplaceWithBackupAsync("ordo.backup");
 
-        var result = await member.ResumeAsync(["good,5", "rejected,none"], "--all", "--skip", "0");
+        string[] options = ["--all", "--skip=0", "--create-like=good"];
+        foreach (var damaged in new[] { "", "good,5\nomit\n", "good,5\nomitted,", "good,5\n,7\n" })
+        {
+            var result = await cluster.RunOrdoWithInputAsync(
+                damaged,
+                ["seq", "resume", "--used=-", "--yes", .. options]
+            );
+            Assert.Equal(1, result.ExitCode);
+        }
 
-        Assert.Equal(1, result.ExitCode);
-        var lines = await cluster.RunOrdoAndGetOutputAsync("seq", "ls");
-        var suspended = lines.Where(line => line.Contains("suspended", StringComparison.Ordinal));
-        Assert.Equal(["omitted", "rejected"], suspended.Select(line => line.Split(' ')[0]));
+        string[] rows = ["good,5", "rejected,none", "later,7"];
+        Assert.Equal(1, (await member.ResumeAsync(rows, [.. options, "--dry-run"])).ExitCode);
+        Assert.Equal(["good", "omitted", "rejected"], await ListSuspendedAsync());
+
+        Assert.Equal(1, (await member.ResumeAsync(rows, options)).ExitCode);
+        Assert.Equal(["rejected"], await ListSuspendedAsync());
+        Assert.Equal(8, (await member.NextIdsAsync("later")).FirstIssuedId);
+
+        async Task<IEnumerable<string>> ListSuspendedAsync() =>
+            (await cluster.RunOrdoAndGetOutputAsync("seq", "ls"))
+                .Where(line => line.Contains("suspended", StringComparison.Ordinal))
+                .Select(line => line.Split(' ')[0]);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class TextInputTests(SharedMember shared)
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "INV-{id}");
         await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-06-01");
 
-        var check = $"./ordo seq check {sequence} --issued - --server {cluster.GetMemberClient(1).ApiAddress}";
+        var check = $"./ordo seq check {sequence} --used - --server {cluster.GetMemberClient(1).ApiAddress}";
         await using var shell = TestChildProcess.StartShellCommand(
             cluster.WorkingDirectory,
             $@"printf '\357\273\277INV-1\r\n' | {check}"
@@ -32,7 +32,7 @@ public sealed class TextInputTests(SharedMember shared)
         Assert.StartsWith("'+1,", export[1], StringComparison.Ordinal);
 
         (
-            await cluster.RunOrdoWithInputAsync(string.Join('\n', export), "seq", "check", sequence, "--issued", "-")
+            await cluster.RunOrdoWithInputAsync(string.Join('\n', export), "seq", "check", sequence, "--used", "-")
         ).AssertSuccess();
     }
 }

@@ -42,6 +42,7 @@ try
         ("tree-watchers", TreeWatchersBench.CreateCommand),
         ("zookeeper-failover", SessionFailoverBench.CreateCommand),
         (HistoryBench.CommandName, HistoryBench.CreateCommand),
+        (BackupBench.CommandName, BackupBench.CreateCommand),
         (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
         (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
         (SequencerBench.CommandName, SequencerBench.CreateCommand),

@@ -25,7 +25,7 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
             new TargetGroup(new LogSegmentTarget(), new LogRecordTarget(), new EtcdBatchTarget())
         ),
         new("data-files", Member, () =>
-            new TargetGroup(new MemberFileTarget(), new SnapshotFileTarget(), new BackupFileTarget())
+            new TargetGroup(new MemberFileTarget(), new SnapshotFileTarget(), new BackupManifestTarget())
         ),
         new("zookeeper", ["Ordo.StateMachine", "Ordo.Server.ZooKeeper"], () => new ZooKeeperTarget()),
         new("systems-binary", ["Ordo.Primitives", "Ordo.Systems"], () => new PrimaryFrameTarget()),

@@ -48,7 +48,8 @@ class Members:
         if "id" not in cluster or "members" not in cluster:
             raise AttemptError("unavailable", problem)
 
-        advertised = [parse_address(member.get("address", "")) for member in cluster["members"]]
+        voters = [member for member in cluster["members"] if not member.get("learner")]
+        advertised = [parse_address(member.get("address", "")) for member in voters]
         discovered = [other for other in advertised if other is not None and self._settings.allows(other)]
         if self.cluster_id is None:
             await self._check_other_endpoints(address, cluster["id"], headers)

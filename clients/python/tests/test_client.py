@@ -278,6 +278,21 @@ class FakeMemberTests(unittest.TestCase):
         self.client.next_id("a")
         self.assertEqual(1, len(failed))
 
+    def test_failover_skips_a_learner(self) -> None:
+        def fail(request: FakeMemberHandler) -> None:
+            raise OSError
+
+        learner, voter = FakeMember(self), FakeMember(self)
+        learner.cluster = voter.cluster = self.member.cluster
+        voter.cluster["members"] = [{"address": learner.address, "learner": True}, {"address": voter.address}]
+        requests: list[FakeMemberHandler] = []
+        learner.on_request = requests.append
+        with OrdoClient(self.member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            client.next_id("a")
+            self.member.on_request = fail
+            client.next_id("a")
+        self.assertEqual([], requests)
+
     @mock.patch("ordo_client._members.CLUSTER_ID_CHECK_TIMEOUT", TIMEOUT)
     def test_all_first_calls_refuse_an_old_cluster_that_lists_a_restored_member(self) -> None:
         others = [FakeMember(self), FakeMember(self)]

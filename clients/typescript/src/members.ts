@@ -51,6 +51,7 @@ export class Members {
     }
 
     const discovered = cluster.members
+      .filter((member) => !member.learner)
       .flatMap((member) => parseAddress(member.address ?? '') ?? [])
       .filter((other) => this.settings.allows(other));
     const wanted = [address, ...this.settings.addresses, ...discovered];

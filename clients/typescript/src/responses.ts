@@ -3,7 +3,7 @@ import type { RegisterEntry, TopicMessage } from './types.js';
 
 export interface ClusterResponse {
   id?: string;
-  members?: { address?: string }[];
+  members?: { address?: string; learner?: boolean }[];
   backend?: { healthy: boolean; detail?: string };
 }
 

@@ -238,6 +238,18 @@ test('no call chooses between an old cluster and its restored member', async (co
   assert.equal(checks, 1);
 });
 
+test('a failover skips a learner', async (context) => {
+  const respondWith = (body: object) =>
+    listen(context, (_, response) => response.end(JSON.stringify({ ...healthyCluster, ...body })));
+  const members = [
+    { address: await respondWith({ first: '1', last: '1' }), learner: true },
+    { address: await respondWith({ first: '2', last: '2' }) },
+  ];
+  await using client = new OrdoClient(await respondWith({ members, backend: { healthy: false } }), timeouts);
+
+  assert.equal(await client.nextId('a', { idempotencyKey: 'k' }), 2n);
+});
+
 test('an endpoint that never completes its response does not block a new client', async (context) => {
   const slow = await listen(context, (_, response) => {
     const timer = setInterval(() => response.write(' '), 10).unref();

@@ -19,7 +19,7 @@ spec:
   jobTemplate:
     spec:
       # A job that cannot start must not block the later ones forever.
-      activeDeadlineSeconds: 21600
+      activeDeadlineSeconds: {{ if .Values.maintenance }}21600{{ else }}3600{{ end }}
       backoffLimit: 1
       template:
         metadata:
@@ -35,21 +35,18 @@ spec:
               {{- if .Values.maintenance }}
               command: [sleep, infinity]
               {{- else }}
-              command: [ordo, backup, /backups/, --verify, --keep, {{ quote .Values.backup.keep }}]
+              command: [ordo, backup, /backups/, --keep, {{ quote .Values.backup.keep }}, --keep-daily, {{ quote .Values.backup.keepDaily }}]
               {{- end }}
               env:
                 - { name: ORDO_SERVER, value: "https://{{ include "ordo.serviceHost" . }}:7410" }
                 - { name: ORDO_CA, value: /secrets/tls/ca.crt }
-                - { name: TMPDIR, value: /scratch }
                 - name: ORDO_TOKEN
                   valueFrom:
                     secretKeyRef: { name: {{ include "ordo.secretName" (list . "backup") }}, key: token }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
-                - { name: scratch, mountPath: /scratch }
                 - { name: ca, mountPath: /secrets/tls, readOnly: true }
           volumes:
-            - { name: scratch, emptyDir: {} }
             - name: backups
               persistentVolumeClaim: { claimName: {{ include "ordo.name" . }}-backups }
             # The job must not get the members' key, with which it could act as a member.

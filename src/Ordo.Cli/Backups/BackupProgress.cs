@@ -10,6 +10,7 @@ internal sealed class BackupProgress(string activity, CancellationToken stop) : 
 
     private readonly ProgressLine _line = new();
     private long _shownMegabytes;
+    private long _copiedBytes;
 
     /// <param name="value">The number of bytes so far.</param>
     public void Report(long value)
@@ -20,6 +21,17 @@ internal sealed class BackupProgress(string activity, CancellationToken stop) : 
         {
             _shownMegabytes = megabytes;
             _line.Show($"{activity}: {megabytes:N0} MB");
+        }
+    }
+
+    /// <summary>Writes chunks to a stream, and reports the total of all calls.</summary>
+    public void Copy(IEnumerable<ReadOnlyMemory<byte>> chunks, Stream output)
+    {
+        foreach (var chunk in chunks)
+        {
+            output.Write(chunk.Span);
+            _copiedBytes += chunk.Length;
+            Report(_copiedBytes);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
@@ -18,7 +19,6 @@ internal static class RestoreCommand
 {
     public static CliCommand Create()
     {
-        var file = new Argument<string>("file") { Description = "A file written by 'ordo backup'.", HelpName = "FILE" };
         return WithRestoreAction(
             new CliCommand(
                 "restore",
@@ -26,17 +26,16 @@ internal static class RestoreCommand
                     + "run 'ordo seq resume'.",
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
-                "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
+                "ordo restore ordo.backup --config /etc/ordo/ordo.json"
             ),
-            file,
-            (_, path, import, _) =>
-            {
-                using var input = File.OpenRead(path);
-                using var progress = new BackupProgress("unpacking", CancellationToken.None);
-                var backup = BackupFile.Read(input, import, onProgress: progress.Report);
-                progress.VerifyHistory(backup.State);
-                return backup;
-            }
+            BackupInput.CreateArgument(),
+            (_, path, import, _) => BackupInput.Read(path, backup =>
+                {
+                    using var progress = new BackupProgress("unpacking", CancellationToken.None);
+                    var state = backup.Load(import, onProgress: progress.Report);
+                    progress.VerifyHistory(state);
+                    return (backup.Manifest.ClusterId, state);
+                })
         );
     }
 
@@ -81,15 +80,12 @@ internal static class RestoreCommand
         Func<ParseResult, string, SnapshotImport, RestoreDropUserOptions.UserChanges, (Guid, OrdoState)> read
     )
     {
-        var data = new Option<string>("--data")
+        var data = new Option<string?>("--data")
         {
             Description =
-                "An empty directory for the restored data. By default, the directory receives the data of all "
-                + "members, and "
-                + "you start the members with 'ordo up'. With --config, it receives the data of one member. "
-                + "Choose that member with --member.",
+                "An empty directory for the restored data. Without --config, it is required, and receives a local "
+                + "cluster for 'ordo up'. With --config, the default is the member's configured data directory.",
             HelpName = "DIR",
-            Required = true,
         };
         var members = CliOptions.IntegerOption(
             "--members",
@@ -114,7 +110,7 @@ internal static class RestoreCommand
         var member = CliOptions.IntegerOption(
             "--member",
             "The member that receives the restored data when you use --config. The other members start with empty "
-                + "directories. Default: the first member.",
+                + "directories. Default: the member that the configuration selects, or else the first.",
             1,
             ClusterFile.MaxMembers
         );
@@ -150,11 +146,11 @@ internal static class RestoreCommand
             RestoreTarget CreateTarget() =>
                 path is null
                     ? RestoreTarget.ForUpCommand(
-                        parsed.GetRequiredValue(data),
+                        parsed.GetValue(data) ?? throw CommandException.Usage("Specify --config FILE or --data DIR."),
                         (int)(parsed.GetValue(members) ?? 3),
                         (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort)
                     )
-                    : RestoreTarget.ForServeCommand(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
+                    : RestoreTarget.ForServeCommand(parsed.GetValue(data), path, (int?)parsed.GetValue(member));
         });
         return command;
     }
@@ -192,10 +188,9 @@ internal static class RestoreCommand
             isRestored = true;
             var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             report.WriteLine(
-                $"restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
-                    + $"UTC; the new cluster has the ID {configuration.ClusterId}"
+                $"Restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
+                    + $"UTC. The new cluster has the ID {configuration.ClusterId}."
             );
-            report.WriteLine($"to start it in step 2 below: {target.StartInstructions}");
             foreach (var name in unknownUsers)
             {
                 report.WriteLine(
@@ -207,6 +202,7 @@ internal static class RestoreCommand
             RestoreReport.Write(
                 report,
                 state,
+                target.NextStep,
                 json && users.NewAdminToken is not null ? "see adminToken in the JSON output" : users.NewAdminToken
             );
             if (json)
@@ -248,6 +244,7 @@ internal static class RestoreCommand
                         or MemberInvariantException
                         or StorageException
                         or ConfigurationException
+                        or Win32Exception
             )
         {
             throw new CommandException($"Nothing was restored: {failure.Message}");

@@ -2,24 +2,18 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Backups;
 
-/// <summary>Reports what a restore may have undone, and what the operator still has to do.</summary>
+/// <summary>Reports what a restore may have undone, and the operator's next step.</summary>
 internal static class RestoreReport
 {
     /// <param name="output">Where to write.</param>
     /// <param name="state">The state with which the new cluster starts.</param>
+    /// <param name="nextStep">How to start the new cluster.</param>
     /// <param name="newAdminToken">The token of the admin that replaced all users, or null.</param>
-    public static void Write(TextWriter output, OrdoState state, string? newAdminToken)
+    public static void Write(TextWriter output, OrdoState state, string nextStep, string? newAdminToken)
     {
-        output.WriteLine("All later changes are lost, including voids, permissions and idempotency keys.");
+        output.WriteLine("All later changes are lost. Every sequence is suspended until you run 'ordo seq resume'.");
         WriteUsers(output, state.AccessControl.Users, newAdminToken);
-        output.WriteLine(
-            $"""
-            Every sequence is suspended: {state.Sequences.SuspendedCount:N0} in the backup, and all new names.
-              1. Stop your applications, and export the numbers in use. If you use locks, wait for their longest TTL.
-              2. Start all members. Wait until 'ordo cluster status' shows every member as a voter.
-              3. Run 'ordo seq resume --used FILE --all'. Explain every warning and omitted sequence before you confirm.
-            """
-        );
+        output.WriteLine($"Next step: {nextStep}");
     }
 
     private static void WriteUsers(TextWriter output, IReadOnlyList<AccessUser> users, string? newAdminToken)

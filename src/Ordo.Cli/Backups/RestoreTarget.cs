@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
@@ -24,7 +25,7 @@ internal sealed record RestoreTarget(
     bool UsesPeerTls,
     ILogBackendFactory? LogBackend,
     string? ConfigPathToWrite,
-    string StartInstructions
+    string NextStep
 )
 {
     public static RestoreTarget ForUpCommand(string data, int members, int basePort)
@@ -43,37 +44,27 @@ internal sealed record RestoreTarget(
         );
     }
 
-    public static RestoreTarget ForServeCommand(string data, string config, int? member)
+    public static RestoreTarget ForServeCommand(string? data, string config, int? member)
     {
-        var cluster = ClusterFile.Load(config);
-        var first = member ?? cluster.Members[0].Id;
+        var settings = ServerConfiguration.Read(config, []);
+        var first = member ?? settings.SelectedMemberId ?? settings.ClusterFile.Members[0].Id;
         var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptions();
+        var directory = data ?? options.DataDirectory;
         return new RestoreTarget(
-            data,
-            cluster,
+            directory,
+            settings.ClusterFile,
             first,
-            Path.GetFullPath(data),
+            Path.GetFullPath(directory),
             options.TlsFiles.CaPath.Length > 0,
             MemberHostFactory.CreateLogBackend(options).Factory,
             ConfigPathToWrite: null,
-            $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
-                + "empty directory"
+            $"Start member {first} with its data in {directory}, and the other members without data."
         );
     }
 
     public void EnsureEmptyOrInterruptedRestore()
     {
-        // A newly formatted ext4 volume contains lost+found. A member that has waited for a cluster leaves its
-        // identity file. PendingRestore does not replace an identity that belongs to a cluster.
-        if (
-            !Directory.Exists(DataDirectory)
-            || DirectoryContainsOnly(
-                DataDirectory,
-                "lost+found",
-                StorageLock.FileName,
-                MemberDirectory.IdentityFileName
-            )
-        )
+        if (!Directory.Exists(DataDirectory) || Directory.EnumerateFileSystemEntries(DataDirectory).All(MayRemain))
         {
             return;
         }
@@ -91,7 +82,8 @@ internal sealed record RestoreTarget(
         if (!canRepeat)
         {
             throw new CommandException(
-                $"'{DataDirectory}' is in use: it already contains files. Pass an empty directory to --data."
+                $"'{DataDirectory}' is in use: it already contains files. Stop its member and move them away "
+                    + "(see 'ordo-retire --help' on an installed machine), or pass an empty directory to --data."
             );
         }
     }
@@ -113,6 +105,7 @@ internal sealed record RestoreTarget(
             Path.GetFullPath(DataDirectory),
         ];
         var created = innermostFirst.Distinct().Where(path => !Directory.Exists(path)).ToList();
+        var owner = FindOtherOwner();
         using var restore = DataDirectories.BeginRestore(
             PosixDisk.CreateDirectory(FirstMemberDataDirectory),
             FirstMemberDataDirectory
@@ -124,6 +117,12 @@ internal sealed record RestoreTarget(
             if (ConfigPathToWrite is not null)
             {
                 ClusterFile.Save(ConfigPathToWrite);
+            }
+
+            // While the marker exists, the restore can be repeated, which also corrects the owner of earlier files.
+            if (owner is not null)
+            {
+                GiveFilesTo(owner);
             }
 
             restore.Complete();
@@ -141,6 +140,35 @@ internal sealed record RestoreTarget(
         }
     }
 
-    private static bool DirectoryContainsOnly(string directory, params string[] names) =>
-        new DirectoryInfo(directory).EnumerateFileSystemInfos().All(entry => names.Contains(entry.Name));
+    // A new ext4 volume contains lost+found, and ordo-retire leaves the old data. A member that has waited for a
+    // cluster leaves its identity file. PendingRestore does not replace an identity that belongs to a cluster.
+    private static bool MayRemain(string path) =>
+        Path.GetFileName(path) is "lost+found" or "retired" or StorageLock.FileName or MemberDirectory.IdentityFileName
+        || Path.GetFileName(path).StartsWith("retired.~", StringComparison.Ordinal);
+
+    /// <summary>Returns "user:group" if root restores into another user's directory, and rejects links.</summary>
+    private string? FindOtherOwner()
+    {
+        var isRoot = OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
+        if (!isRoot || UnixFiles.GetStatus(DataDirectory) is not { UserId: not 0 } status)
+        {
+            return null;
+        }
+
+        var entries = new DirectoryInfo(DataDirectory).EnumerateFileSystemInfos("*", SearchOption.AllDirectories);
+        return entries.FirstOrDefault(entry => entry.LinkTarget is not null) is { } link
+            ? throw new IOException($"'{link.FullName}' is a symbolic link, which root must not follow. Remove it.")
+            : $"{status.UserId}:{status.GroupId}";
+    }
+
+    /// <summary>Runs chown, which follows no link, even if one replaces a directory during the traversal.</summary>
+    private void GiveFilesTo(string owner)
+    {
+        using var chown = Process.Start("chown", ["-hRP", owner, UnixFiles.GetRealPath(DataDirectory)]);
+        chown.WaitForExit();
+        if (chown.ExitCode != 0)
+        {
+            throw new IOException($"The owner of the files in '{DataDirectory}' cannot be changed to {owner}.");
+        }
+    }
 }

@@ -10,7 +10,7 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Backups;
 
-/// <summary><c>ordo backup verify FILE</c>: loads a backup as a restore would, and lists its contents.</summary>
+/// <summary><c>ordo backup verify BACKUP</c>: loads a backup as a restore would, and lists its contents.</summary>
 internal static partial class VerifyBackupCommand
 {
     /// <summary>The most sequences, topics or users that the text output lists. The JSON output lists all.</summary>
@@ -18,23 +18,19 @@ internal static partial class VerifyBackupCommand
 
     public static CliCommand Create()
     {
-        var file = new Argument<FileInfo>("file")
-        {
-            Description = "A file written by 'ordo backup'.",
-            HelpName = "FILE",
-        };
+        var path = BackupInput.CreateArgument();
         var command = new CliCommand(
             "verify",
             "Checks that a backup can be loaded, and lists its contents. It needs space for a copy in TMPDIR.",
             "ordo backup verify ordo.backup"
         )
         {
-            file,
+            path,
         };
         command.IsOffline = true;
         command.SetAction(parsed =>
         {
-            var contents = Read(parsed.GetRequiredValue(file));
+            var contents = Read(parsed.GetRequiredValue(path));
             if (parsed.WantsJson)
             {
                 JsonOutput.Print(contents, BackupJsonContext.Default.BackupContents);
@@ -47,16 +43,22 @@ internal static partial class VerifyBackupCommand
         return command;
     }
 
-    private static BackupContents Read(FileInfo file)
+    private static BackupContents Read(string path)
     {
-        if (!file.Exists)
+        if (!Path.Exists(path))
         {
-            throw new CommandException($"There is no file '{file}'.");
+            throw new CommandException($"There is no file '{path}'.");
         }
 
         using var stop = new ShutdownSignals();
-        using var input = file.OpenRead();
-        return Load(input, $"{file}", stop.ShutdownToken);
+        try
+        {
+            return BackupInput.Read(path, backup => Load(backup, path, stop.ShutdownToken));
+        }
+        catch (InvalidDataException failure)
+        {
+            throw new CommandException($"'{path}' cannot be restored. {failure.Message}");
+        }
     }
 
     private static BackupContents Describe(Guid clusterId, OrdoState state, long bytes)
@@ -90,7 +92,7 @@ internal static partial class VerifyBackupCommand
     }
 
     /// <summary>Loads a backup as a restore would, in a temporary directory.</summary>
-    public static BackupContents Load(Stream input, string file, CancellationToken stop)
+    public static BackupContents Load(Backup backup, string file, CancellationToken stop)
     {
         DirectoryInfo? directory = null;
         try
@@ -98,9 +100,9 @@ internal static partial class VerifyBackupCommand
             directory = Directory.CreateTempSubdirectory("ordo-verify-");
             using var progress = new BackupProgress("unpacking", stop);
             using var import = new SnapshotImport(new PosixDisk(directory.FullName), DataDirectories.OpenHistoryStore);
-            var backup = BackupFile.Read(input, import, onProgress: progress.Report);
-            progress.VerifyHistory(backup.State);
-            return Describe(backup.ClusterId, backup.State, input.Length);
+            var state = backup.Load(import, onProgress: progress.Report);
+            progress.VerifyHistory(state);
+            return Describe(backup.Manifest.ClusterId, state, backup.Manifest.Snapshot.TotalBytes);
         }
         catch (Exception failure)
             when (failure

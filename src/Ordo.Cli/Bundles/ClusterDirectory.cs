@@ -17,7 +17,15 @@ namespace Ordo.Cli.Bundles;
 /// </remarks>
 internal sealed class ClusterDirectory(string path)
 {
-    private static readonly string[] EmbeddedFiles = ["install", "ordo.service", "ordo-backup.service"];
+    private static readonly string[] EmbeddedFiles =
+    [
+        "install",
+        "ordo-retire",
+        "ordo.service",
+        "ordo-backup",
+        "ordo-backup.service",
+        "ordo-backup.timer",
+    ];
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, NewLine = "\n" };
     private static readonly JsonDocumentOptions Lenient = new()
     {
@@ -43,6 +51,8 @@ internal sealed class ClusterDirectory(string path)
 
     private string IdPath => Path.Combine(path, "id");
 
+    private string StandbyPath => Path.Combine(path, "standby");
+
     /// <summary>Returns the path of the native library that belongs to a Linux program.</summary>
     public static string GetLibraryPath(string program) =>
         Path.Combine(Path.GetDirectoryName(program)!, "librocksdb.so");
@@ -50,6 +60,12 @@ internal sealed class ClusterDirectory(string path)
     public string GetBundlePath(ClusterFileMember member) => Path.Combine(path, $"member-{member.Id}");
 
     public string ReadAdminToken() => File.ReadAllText(TokenPath).Trim();
+
+    /// <summary>Returns the member whose ID was the standby's in the previous run, or null.</summary>
+    public ClusterFileMember? FindStandby(IEnumerable<ClusterFileMember> members) =>
+        members.FirstOrDefault(member =>
+            File.Exists(StandbyPath) && File.ReadAllText(StandbyPath).Trim() == $"{member.Id}"
+        );
 
     /// <summary>Returns the members of the previous run, or none if this is the first.</summary>
     public IReadOnlyList<ClusterFileMember> LoadMembers()
@@ -74,7 +90,12 @@ internal sealed class ClusterDirectory(string path)
 
     /// <summary>Writes the settings, and a bundle with a new key for each member.</summary>
     /// <param name="etcdServers">Null to keep the settings of the backend, which is Raft in a new directory.</param>
-    public void Write(IReadOnlyList<ClusterFileMember> members, string program, IReadOnlyList<string>? etcdServers)
+    public void Write(
+        IReadOnlyList<ClusterFileMember> members,
+        ClusterFileMember? standby,
+        string program,
+        IReadOnlyList<string>? etcdServers
+    )
     {
         PosixDisk.CreateDirectory(path);
         if (!OperatingSystem.IsWindows())
@@ -101,13 +122,12 @@ internal sealed class ClusterDirectory(string path)
             SelectEtcd(settings, etcdServers, isNewCluster: previous.Count == 0);
         }
 
-        settings["cluster"]!["members"] = JsonSerializer.SerializeToNode(
-            members,
-            ClusterFileJsonContext.Default.Members
-        );
+        WriteText(StandbyPath, $"{standby?.Id}");
         foreach (var member in members)
         {
-            WriteBundle(member, settings.DeepClone(), program);
+            // An initialization or a restore makes every listed member a voter, so a bundle lists only its own site.
+            var site = members.Where(other => (other == standby) == (member == standby));
+            WriteBundle(member, WithMembers(settings, [.. site]), program);
         }
 
         var removed = previous.Select(GetBundlePath).Except(members.Select(GetBundlePath));
@@ -119,8 +139,15 @@ internal sealed class ClusterDirectory(string path)
         // Writing the file removes the operator's comments.
         if (!members.SequenceEqual(previous) || etcdServers is not null)
         {
-            WriteText(SettingsPath, settings.ToJsonString(Indented));
+            WriteText(SettingsPath, WithMembers(settings, members).ToJsonString(Indented));
         }
+    }
+
+    private static JsonNode WithMembers(JsonNode settings, IReadOnlyList<ClusterFileMember> members)
+    {
+        var copy = settings.DeepClone();
+        copy["cluster"]!["members"] = JsonSerializer.SerializeToNode(members, ClusterFileJsonContext.Default.Members);
+        return copy;
     }
 
     private JsonObject CreateSettings(IEnumerable<ClusterFileMember> members) =>

@@ -39,6 +39,11 @@ internal static class ConfigureCommand
                 + "etcd-ca.pem, etcd-client.pem and etcd-client.key to the bundles if you put them into the directory.",
             HelpName = "[https://]HOST:PORT,...",
         };
+        var standby = new Option<string?>("--standby")
+        {
+            Description = "The listed host that is a standby in another site, or - for none. Later runs keep this.",
+            HelpName = "HOST",
+        };
         var command = new CliCommand(
             "configure",
             "Writes a CA, an admin context, and an installation bundle for each machine. Run it again to add a "
@@ -52,6 +57,7 @@ internal static class ConfigureCommand
             output,
             program,
             etcd,
+            standby,
         };
         command.IsOffline = true;
         command.SetAction(parsed =>
@@ -59,6 +65,7 @@ internal static class ConfigureCommand
                 parsed,
                 new ClusterDirectory(parsed.GetRequiredValue(output).FullName),
                 parsed.GetValue(hosts) ?? [],
+                parsed.GetValue(standby)?.ToLowerInvariant(),
                 parsed.GetValue(program),
                 EtcdServersOption.Parse(parsed.GetValue(etcd))
             )
@@ -70,12 +77,22 @@ internal static class ConfigureCommand
         ParseResult parsed,
         ClusterDirectory directory,
         string[] hosts,
+        string? standbyHost,
         FileInfo? program,
         IReadOnlyList<string>? etcdServers
     )
     {
         var previous = directory.LoadMembers();
         var members = HostList.ToMembers(hosts, previous);
+        var standby = standbyHost is null
+            ? directory.FindStandby(members)
+            : members.FirstOrDefault(member => member.Address == standbyHost);
+        var voters = members.Where(member => member != standby).ToList();
+        if (voters.Count == 0 || (standby is null && standbyHost is not (null or "-")))
+        {
+            throw CommandException.Usage("The standby must be one of several listed hosts. For none, use --standby -.");
+        }
+
         foreach (var added in members.Except(previous))
         {
             CheckResolvable(added.Address);
@@ -90,8 +107,8 @@ internal static class ConfigureCommand
 
         CheckContextName(directory, isNewCluster: previous.Count == 0);
 
-        directory.Write(members, programPath, etcdServers);
-        SaveContext(directory, members);
+        directory.Write(members, standby, programPath, etcdServers);
+        SaveContext(directory, voters);
 
         var bundles = members.Select(member => Path.GetRelativePath(".", directory.GetBundlePath(member))).ToList();
         parsed.PrintResult(

@@ -111,6 +111,7 @@ internal static class ClientFactory
     private static void CopySettings(ConnectionSettings connection, OrdoClientOptions options)
     {
         options.Endpoints = [.. connection.Servers.Select(server => server.Url)];
+        options.ClusterId = connection.ClusterId;
         options.Token = connection.Token;
         options.AllowInsecureToken = connection.AllowInsecureToken;
         options.CaCertificate = connection.CaPath;

@@ -6,6 +6,9 @@ internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Server
     /// <summary>Whether the servers come from <c>--server</c> or its environment variable.</summary>
     public bool HasExplicitServers { get; init; }
 
+    /// <summary>The cluster to which the servers must belong, or null for any.</summary>
+    public Guid? ClusterId { get; init; }
+
     public string? Token { get; init; }
 
     public bool AllowInsecureToken { get; init; }

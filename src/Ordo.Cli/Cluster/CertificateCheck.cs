@@ -18,16 +18,21 @@ internal static class CertificateCheck
             cluster.CertificateExpiresAt is not null && member.Id != cluster.Responder
         );
         var warnings = await Task.WhenAll(others.Select(member => CheckAsync(connection, member)));
-        return warnings.Prepend(GetWarning(cluster)).OfType<string>();
+        return warnings.Prepend(GetWarning(cluster.Responder, cluster.CertificateExpiresAt)).OfType<string>();
     }
 
     private static async Task<string?> CheckAsync(ConnectionSettings connection, ClusterMember member)
     {
+        // The link to a learner may be slow or down, so its last report must suffice.
+        if (member.Learner || !ApiServerAddress.TryParseList($"https://{member.Address}", out var servers))
+        {
+            return GetWarning(member.Id, member.CertificateExpiresAt);
+        }
+
         try
         {
-            return ApiServerAddress.TryParseList($"https://{member.Address}", out var servers)
-                ? GetWarning(await ClusterProbe.FetchOwnStatusAsync(connection, servers[0]))
-                : null;
+            var status = await ClusterProbe.FetchOwnStatusAsync(connection, servers[0]);
+            return GetWarning(status.Responder, status.CertificateExpiresAt);
         }
         catch (OrdoException failure) when (failure.GetBaseException() is AuthenticationException cause)
         {
@@ -39,8 +44,8 @@ internal static class CertificateCheck
         }
     }
 
-    private static string? GetWarning(ClusterInfo status) =>
-        status.CertificateExpiresAt is { } expiry && expiry - DateTimeOffset.UtcNow < WarningPeriod
-            ? $"The certificate of member {status.Responder} expires at {expiry:u}. {Advice}"
+    private static string? GetWarning(int memberId, DateTimeOffset? expiresAt) =>
+        expiresAt is { } expiry && expiry - DateTimeOffset.UtcNow < WarningPeriod
+            ? $"The certificate of member {memberId} expires at {expiry:u}. {Advice}"
             : null;
 }

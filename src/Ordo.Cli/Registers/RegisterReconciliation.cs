@@ -96,12 +96,9 @@ internal sealed class RegisterReconciliation
         var description = (isVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
-            (true, _) => $"void ({entry.VoidReason}), but issued",
-            (false, 0) => entry.Date is null
-                ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
-                    + "cluster was restored from a backup that lacks this number"
-                : "not issued",
-            _ => $"issued {occurrences} times",
+            (true, _) => $"in use, but void: {entry.VoidReason}",
+            (false, 0) => "issued, but not in use",
+            _ => $"in use {occurrences} times",
         };
         if (description is not null)
         {
@@ -119,7 +116,7 @@ internal sealed class RegisterReconciliation
             }
             else if (_unmatched.Remove(number) is > 1 and var occurrences)
             {
-                AddDifference(new RegisterDiscrepancy(Format(number), "", "", $"issued {occurrences} times"));
+                AddDifference(new RegisterDiscrepancy(Format(number), "", "", $"in use {occurrences} times"));
             }
         }
     }
@@ -191,7 +188,7 @@ internal sealed class RegisterReconciliation
             }
         }
 
-        AddDifference(new RegisterDiscrepancy(text, "", "", "issued, but not in the register"));
+        AddDifference(new RegisterDiscrepancy(text, "", "", "in use, but not in the register"));
     }
 
     private void AddDifference(RegisterDiscrepancy difference)

@@ -2,35 +2,37 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary><c>ordo seq check</c>: compares a register with the numbers on the user's documents.</summary>
+/// <summary><c>ordo seq check</c>: compares a register with the numbers in use.</summary>
 internal static partial class SeqCheckCommand
 {
     public static CliCommand Create()
     {
         var name = RegisterCommands.CreateNameArgument();
-        var issued = CommonOptions.Text(
-            "--issued",
+        var used = CommonOptions.Text(
+            "--used",
             "FILE",
-            "A file with the document numbers of your documents, one per line or in the first column of a table. "
+            "The numbers in use: one per line, rows of sequence,number, or CSV whose header names the column number. "
                 + "Use - for standard input."
         );
-        issued.Required = true;
+        used.Aliases.Add("--issued");
+        used.Required = true;
         var period = CommonOptions.Text("--period", "PERIOD", "Compare only the numbers of one period, such as 2026.");
         var command = new CliCommand(
             "check",
-            "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
+            "Compares the numbers that a sequence issued with the numbers in use. Lists the differences, "
                 + "and exits with code 1 if there are any.",
-            "ordo seq check invoices --issued issued.csv",
-            "psql -Atc 'select number from invoices' | ordo seq check invoices --issued -"
+            "ordo seq check invoices --used used.csv",
+            "psql -Atc 'select number from invoices' | ordo seq check invoices --used -"
         )
         {
             name,
-            issued,
+            used,
             period,
         };
         command.SetAction(async parsed =>
@@ -44,7 +46,11 @@ internal static partial class SeqCheckCommand
             await sequence.ListEntryPagesAsync(filter with { Limit = 1 }).FirstOrDefaultAsync();
             var register = (await sequence.GetAsync())?.Register ?? throw ClientErrors.SequenceNotFound(sequence.Name);
             var reconciliation = new RegisterReconciliation(register, periodFilter);
-            ReadDocuments(parsed.GetRequiredValue(issued), register, reconciliation);
+            foreach (var row in NumberFileInput.Read(parsed.GetRequiredValue(used), sequence.Name))
+            {
+                reconciliation.AddDocument(row.Error is null ? row.Number : throw new CommandException(row.Error));
+            }
+
             var pages = sequence.ListEntryPagesAsync(filter).WithProgressAsync();
             await foreach (var entry in pages.SelectMany(page => page.Entries))
             {
@@ -88,12 +94,12 @@ internal static partial class SeqCheckCommand
         var trimmed = result.TrimmedCount switch
         {
             0 => "",
-            1 => "; 1 issued number was trimmed and was not compared",
-            var count => $"; {count} issued numbers were trimmed and were not compared",
+            1 => "; 1 number in use was trimmed and was not compared",
+            var count => $"; {count} numbers in use were trimmed and were not compared",
         };
         var older =
             result.OlderThanRegisterCount > 0
-                ? $"; {result.OlderThanRegisterCount} of your documents have numbers from before the start of the "
+                ? $"; {result.OlderThanRegisterCount} numbers in use are from before the start of the "
                     + "register and were not compared"
                 : "";
         var summary = result.DifferenceCount switch
@@ -106,23 +112,6 @@ internal static partial class SeqCheckCommand
         };
         var numbers = result.EntryCount == 1 ? "1 number" : $"{result.EntryCount} numbers";
         StandardError.WriteLine($"{numbers}, {result.VoidedCount} of them void; {summary}{trimmed}{older}");
-    }
-
-    private static void ReadDocuments(string file, RegisterInfo register, RegisterReconciliation reconciliation)
-    {
-        var parser = new DocumentNumberParser([.. register.Formats.Select(entry => entry.Format)]);
-        try
-        {
-            using var reader = new StreamReader(file == "-" ? Console.OpenStandardInput() : File.OpenRead(file));
-            foreach (var number in parser.Parse(reader).WithProgress())
-            {
-                reconciliation.AddDocument(number);
-            }
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandException($"'{file}' cannot be read: {failure.Message}");
-        }
     }
 
     private sealed record CheckJson(

@@ -11,12 +11,6 @@ namespace Ordo.Cli.Resume;
 /// <summary><c>ordo seq resume</c>: lets sequences issue numbers again after a restore.</summary>
 internal static partial class SeqResumeCommand
 {
-    /// <summary>
-    /// The value of <c>--used</c> for a cluster that never issued a number. Only the operator can know that, because
-    /// the restored state may be older than the first number.
-    /// </summary>
-    private const string NoNumbers = "none";
-
     public static CliCommand Create()
     {
         var used = CommonOptions.Text(
@@ -38,6 +32,15 @@ internal static partial class SeqResumeCommand
             0,
             long.MaxValue
         );
+        var createLike = CommonOptions.Text(
+            "--create-like",
+            "SEQUENCE",
+            "Create the missing sequences of the file with the settings and the newest format of this sequence."
+        );
+        var noWait = new Option<bool>("--no-wait")
+        {
+            Description = "Resume even if voters are missing. By default, wait for them for 5m, or for --timeout.",
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Show the plan, and change nothing." };
         var yes = CommonOptions.Yes();
         var command = new CliCommand(
@@ -50,6 +53,8 @@ internal static partial class SeqResumeCommand
             used,
             all,
             skip,
+            createLike,
+            noWait,
             dryRun,
             yes,
         };
@@ -67,18 +72,21 @@ internal static partial class SeqResumeCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var resumeAll = parsed.GetValue(all) ? new ResumeAll(parsed.GetValue(skip)) : null;
-            var plan = await CreatePlanAsync(client, parsed.GetValue(used)!, resumeAll);
+            var definition = parsed.GetValue(createLike) is { } name ? await GetDefinitionAsync(client, name) : null;
+            var options = new ResumeOptions
+            {
+                All = parsed.GetValue(all),
+                Skip = parsed.GetValue(skip),
+                DefineMissing = _ => definition,
+                WaitForVoters = !parsed.GetValue(noWait),
+            };
+            options = options with { VoterTimeout = parsed.GetValue(GlobalOptions.Timeout) ?? options.VoterTimeout };
             var report = parsed.WantsJson ? Console.Error : Console.Out;
-            ResumePlanPrinter.Write(plan, report);
-            foreach (var (name, error) in plan.Errors)
+            var plan = await ShowPlanAsync(client, new ResumeInput(parsed.GetValue(used)!), options, report);
+            var run = new ResumeRun(client, plan, StandardError.WriteLine, CancellationToken.None);
+            if (!parsed.GetValue(dryRun) && plan.HasChanges)
             {
-                StandardError.WriteLine($"{name}: {error}");
-            }
-
-            var run = new ResumeRun(client.Admin, plan);
-            if (!parsed.GetValue(dryRun) && (plan.Named.Count > 0 || plan.ResumesAll))
-            {
+                await run.WaitForVotersAsync();
                 if (!parsed.GetValue(yes))
                 {
                     Confirmation.ConfirmPlan();
@@ -94,7 +102,7 @@ internal static partial class SeqResumeCommand
             }
 
             ThrowIfFailed(plan, run);
-            if (resumeAll is null && (await client.GetClusterAsync()).NewNamesSuspended)
+            if (!options.All && plan.IsSuspended)
             {
                 report.WriteLine("New names stay suspended until you run this command with --all.");
             }
@@ -102,46 +110,43 @@ internal static partial class SeqResumeCommand
         return command;
     }
 
-    private static async Task<ResumePlan> CreatePlanAsync(OrdoClient client, string path, ResumeAll? all)
+    /// <remarks>The starts of single periods and earlier formats are history, so they are not copied.</remarks>
+    private static async Task<SequenceOptions> GetDefinitionAsync(OrdoClient client, string name)
     {
-        // Another user may not see every sequence, and would fail only after --all had resumed some of them.
-        if (
-            all is not null
-            && await client.Admin.GetCurrentUserAsync() is { } user
-            && !user.Permissions.Admin.Contains("")
-        )
+        var model = await client.GetSequence(name).GetAsync() ?? throw ClientErrors.SequenceNotFound(name);
+        return new SequenceOptions
         {
-            throw new RequestFailedException(
-                OrdoErrorCode.Forbidden,
-                "--all needs the admin permission on all names. Omit it, or ask an admin."
-            );
+            Start = model.Start,
+            Step = model.Step,
+            KeyRetention = model.KeyRetention,
+            Format = model.Format,
+            Period = model.Register?.Period ?? NumberPeriod.Never,
+            YearStart = model.Register?.YearStart ?? default,
+            Chronological = model.Register?.Chronological ?? false,
+            MaxLength = model.Register?.MaxLength,
+        };
+    }
+
+    private static async Task<ResumePlan> ShowPlanAsync(
+        OrdoClient client,
+        ResumeInput input,
+        ResumeOptions options,
+        TextWriter report
+    )
+    {
+        var plan = await client.Admin.PlanResumeAsync(input.Read().ToAsyncEnumerable(), options);
+        var damage = input.FindDamage(plan);
+        if (damage is null)
+        {
+            report.WriteLine(plan);
         }
 
-        var sequences = await client.ListSequencesAsync().ToArrayAsync();
-
-        // The list lacks the formats and periods of registers.
-        await Parallel.ForAsync(0, sequences.Length, ResumeRun.Concurrency, async (index, stop) =>
+        foreach (var error in plan.Errors)
         {
-            if (sequences[index] is { Format: not null, Name: var name })
-            {
-                sequences[index] = await client.GetSequence(name).GetAsync(cancellationToken: stop)
-                    ?? throw ClientErrors.SequenceNotFound(name);
-            }
-        });
-        if (path == NoNumbers)
-        {
-            return ResumePlan.Create(sequences, rows: null, all);
+            StandardError.WriteLine(error);
         }
 
-        try
-        {
-            using var reader = new StreamReader(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
-            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader).WithProgress(), all);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandException($"'{path}' cannot be read: {failure.Message}");
-        }
+        return damage is null ? plan : throw new CommandException(damage);
     }
 
     private static async Task ExecuteAsync(ResumeRun run)
@@ -161,11 +166,13 @@ internal static partial class SeqResumeCommand
 
     private static void ThrowIfFailed(ResumePlan plan, ResumeRun run)
     {
-        if (run.Errors.Count > 0)
+        if (!run.Errors.IsEmpty)
         {
-            var consequence = plan.All is null ? "" : ", which blocks --all";
+            var hint = plan.Sequences.Exists(sequence => sequence is { Existing: null, Definition: null })
+                ? " To create the missing sequences, add --create-like SEQUENCE."
+                : "";
             throw new CommandException(
-                $"{FormatCount(run.Errors.Count)} failed{consequence}. Fix the errors above, and run the command again."
+                $"{FormatCount(run.Errors.Count)} failed. Fix the errors above, and run the command again.{hint}"
             );
         }
     }
@@ -194,19 +201,25 @@ internal static partial class SeqResumeCommand
             run.HasChanged,
             run.ResumedCount,
             run.HasResumedNewNames,
-            plan.Named.Select(named => named.Sequence.Name),
-            plan.Named.SelectMany(named => named.Counters),
-            plan.Omitted.Select(sequence => sequence.Name),
+            plan.Changes.Where(change => !change.IsOmitted).Select(change => change.Name),
+            plan.Changes.Where(change => change.Definition is not null).Select(change => change.Name),
+            from change in plan.Changes
+            from counter in change.Counters.Values
+            select new CounterJson(change.Name, counter.HasLast ? counter.Last : null, counter.Highest, counter.Ahead),
+            plan.Sequences.Where(item => item is { IsOmitted: true, IsSuspended: true }).Select(item => item.Name),
             plan.Warnings,
             run.Errors
         );
+
+    private sealed record CounterJson(string Sequence, string? Last, string Highest, long Ahead);
 
     private sealed record ResumeJson(
         bool Changed,
         int ResumedSequenceCount,
         bool ResumedNewNames,
         IEnumerable<string> Named,
-        IEnumerable<CounterComparison> Counters,
+        IEnumerable<string> Missing,
+        IEnumerable<CounterJson> Counters,
         IEnumerable<string> Omitted,
         IEnumerable<string> Warnings,
         IReadOnlyDictionary<string, string> Errors

@@ -230,7 +230,7 @@ public interface IOrdoAdmin
     /// </exception>
     Task<int> TransferLeaderAsync(int? memberId = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Writes a backup of the whole cluster, in the format that <c>ordo restore</c> reads.</summary>
+    /// <summary>Writes a backup of the whole cluster, as a tar archive that <c>ordo restore</c> reads.</summary>
     /// <remarks>
     /// The backup is a consistent snapshot of the cluster at one moment. A member sends at most 25 MB/s, and the
     /// client's timeout applies to each chunk instead of the whole call. If the call fails, discard what was written.
@@ -257,53 +257,27 @@ public interface IOrdoAdmin
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
     Task ConfirmBackupAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Resumes a sequence after a restore, in all its periods and series.</summary>
+    /// <summary>Plans how sequences continue after the numbers that are in use, and changes nothing.</summary>
     /// <remarks>
-    /// No counter moves back. The numbers also raise a sequence that is not suspended. They are sent in batches of
-    /// 1,000, and only the last batch resumes the sequence. If a batch fails, the earlier ones stay in effect.
+    /// Apply the plan to resume sequences after a restore. It also raises sequences that are not suspended. No counter
+    /// moves back. Stop issuing numbers before you read the numbers in use, and until the plan is applied.
     /// </remarks>
-    /// <param name="name">The name of the sequence.</param>
-    /// <param name="usedNumbers">
-    /// The highest number in use of every period and series, or the ID in decimal if the sequence has no format.
-    /// There must be at least one. If one is missing or too low, the sequence can issue duplicates.
+    /// <param name="numbers">
+    /// The numbers in use, in any order. They are read once, and only the highest of each period and series is kept.
+    /// If that one is missing, the sequence can issue duplicates.
     /// </param>
-    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <returns>False if nothing changed.</returns>
-    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The sequence does not exist, or the request does not fit it.</exception>
-    /// <exception cref="OrdoUnavailableException">The sequence was not resumed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<bool> ResumeSequenceAsync(
-        string name,
-        IReadOnlyCollection<string> usedNumbers,
+    /// <param name="options">What to do with omitted and missing sequences.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The plan, which lists the numbers and sequences that the cluster would reject.</returns>
+    /// <exception cref="ArgumentException">An option or the name of a sequence is invalid.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// There are no numbers although a suspended sequence has issued some, more than 100,000 sequences are missing, or
+    /// the caller may not use <see cref="ResumeOptions.All"/>.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
+    Task<ResumePlan> PlanResumeAsync(
+        IAsyncEnumerable<UsedNumber> numbers,
+        ResumeOptions options,
         CancellationToken cancellationToken = default
     );
-
-    /// <summary>Resumes a sequence that has never issued a number, neither before nor after the backup.</summary>
-    /// <param name="name">The name of the sequence.</param>
-    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <inheritdoc cref="ResumeSequenceAsync" path="/returns|/exception"/>
-    Task<bool> ResumeUnusedSequenceAsync(string name, CancellationToken cancellationToken = default);
-
-    /// <summary>Resumes a sequence that your complete records do not mention. It continues from the backup.</summary>
-    /// <param name="name">The name of the sequence. <see cref="SequenceInfo.MustBeNamed"/> must be false.</param>
-    /// <param name="skip">
-    /// How many IDs to skip as a margin, at least 0. A suspended sequence without a format requires it. All other
-    /// sequences ignore it.
-    /// </param>
-    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <inheritdoc cref="ResumeSequenceAsync" path="/returns|/exception"/>
-    Task<bool> ResumeOmittedSequenceAsync(string name, long? skip, CancellationToken cancellationToken = default);
-
-    /// <summary>Ends the suspension of new sequence names, which is the last step after a restore.</summary>
-    /// <param name="allSequencesCreated">
-    /// States that every sequence with numbers in use exists in this cluster. It must be true. A missing sequence would
-    /// start again at its first number.
-    /// </param>
-    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <returns>False if new names were not suspended.</returns>
-    /// <exception cref="OrdoRejectedException">A sequence is still suspended, or the argument is false.</exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<bool> ResumeNewNamesAsync(bool allSequencesCreated, CancellationToken cancellationToken = default);
 }

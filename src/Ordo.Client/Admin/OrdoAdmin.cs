@@ -5,8 +5,6 @@ namespace Ordo.Client;
 /// <summary>Implements <see cref="IOrdoAdmin"/>.</summary>
 internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
 {
-    private const int MaxUsedNumbersPerRequest = 1000;
-
     public Task<Guid> InitializeClusterAsync(
         IProgress<string>? progress = null,
         CancellationToken cancellationToken = default
@@ -283,51 +281,17 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
         return size;
     }
 
-    public async Task<bool> ResumeSequenceAsync(
-        string name,
-        IReadOnlyCollection<string> usedNumbers,
+    public Task<ResumePlan> PlanResumeAsync(
+        IAsyncEnumerable<UsedNumber> numbers,
+        ResumeOptions options,
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckName(name);
-        ArgumentNullException.ThrowIfNull(usedNumbers);
-        ArgumentOutOfRangeException.ThrowIfZero(usedNumbers.Count);
-        var batches = usedNumbers.Chunk(MaxUsedNumbersPerRequest).ToArray();
-        var isChanged = false;
-        for (var index = 0; index < batches.Length; index++)
-        {
-            var batch = new UsedNumbers { Numbers = { batches[index] }, HasMore = index < batches.Length - 1 };
-            var request = new ResumeSequenceRequest { Name = name, Used = batch };
-            isChanged |= await ResumeAsync(request, cancellationToken).ConfigureAwait(false);
-        }
-
-        return isChanged;
-    }
-
-    public Task<bool> ResumeUnusedSequenceAsync(string name, CancellationToken cancellationToken = default)
-    {
-        ClientLimits.CheckName(name);
-        return ResumeAsync(new ResumeSequenceRequest { Name = name, Unused = true }, cancellationToken);
-    }
-
-    public Task<bool> ResumeOmittedSequenceAsync(string name, long? skip, CancellationToken cancellationToken = default)
-    {
-        ClientLimits.CheckName(name);
-        var omitted = skip is { } count ? new OmittedSequence { Skip = count } : new OmittedSequence();
-        return ResumeAsync(new ResumeSequenceRequest { Name = name, Omitted = omitted }, cancellationToken);
-    }
-
-    public async Task<bool> ResumeNewNamesAsync(bool allSequencesCreated, CancellationToken cancellationToken = default)
-    {
-        var reply = await client
-            .WriteInvoker.InvokeAsync(
-                static (member, request, options) => member.Sequences.ResumeNewNamesAsync(request, options),
-                new ResumeNewNamesRequest { AllSequencesCreated = allSequencesCreated },
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply.Changed;
+        ArgumentNullException.ThrowIfNull(numbers);
+        ArgumentNullException.ThrowIfNull(options);
+        return options is { Skip: < 0 } or { Skip: not null, All: false }
+            ? throw new ArgumentException("Skip requires All, and must be 0 or more.", nameof(options))
+            : new ResumePlanner(client, options, cancellationToken).PlanAsync(numbers);
     }
 
     private static uint ToMemberId(int memberId)
@@ -343,17 +307,4 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
                 nameof(quotaPercent),
                 $"Invalid limit {quotaPercent}. Use 1 to 100."
             );
-
-    private async Task<bool> ResumeAsync(ResumeSequenceRequest request, CancellationToken cancellationToken)
-    {
-        var reply = await client
-            .WriteInvoker.InvokeAsync(
-                static (member, request, options) => member.Sequences.ResumeSequenceAsync(request, options),
-                request,
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply.Changed;
-    }
 }

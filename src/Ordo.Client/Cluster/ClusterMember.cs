@@ -12,6 +12,9 @@ public sealed record ClusterMember
     /// <summary>True for a voter, which counts toward the quorum, and false for a learner.</summary>
     public bool Voter { get; init; }
 
+    /// <summary>True for a permanent learner, which clients use only if it is a configured endpoint.</summary>
+    public bool Learner { get; init; }
+
     /// <summary>The last log index that the member is known to have applied.</summary>
     public long AppliedIndex { get; init; }
 

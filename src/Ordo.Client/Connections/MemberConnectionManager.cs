@@ -482,7 +482,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            foreach (var member in description.Members)
+            foreach (var member in description.Members.Where(member => !member.Learner))
             {
                 if (
                     MemberAddress.TryParse(member.Address, source, out var address)

@@ -46,7 +46,7 @@ public sealed record SequenceInfo
     public bool Suspended { get; init; }
 
     /// <summary>
-    /// Whether <see cref="IOrdoAdmin.ResumeOmittedSequenceAsync"/> rejects this suspended sequence, because
+    /// Whether <see cref="ResumeOptions.All"/> cannot resume this sequence as an omitted one, because
     /// it was already suspended in the backup.
     /// </summary>
     public bool MustBeNamed { get; init; }

@@ -30,10 +30,7 @@ public sealed class SnapshotImport(IDisk disk, HistoryStoreFactory openStore) : 
         var copiedBytes = 0L;
         foreach (var file in files)
         {
-            if (Snapshots.AddFile(file.Name, writer => Copy(file, writer)) != file)
-            {
-                throw new InvalidDataException(BackupFile.CorruptMessage);
-            }
+            Backup.RequireIntact(Snapshots.AddFile(file.Name, writer => Copy(file, writer)) == file);
         }
 
         void Copy(SnapshotFile file, SnapshotWriter writer)

@@ -960,9 +960,10 @@ public sealed class Member
             return;
         }
 
-        // A learner must not bring a log of limited size close to the point at which writes are refused.
+        // A learner must not bring the disk or a log of limited size close to the point at which writes are refused.
+        var isSpaceLow = _proposals.LogSpace.IsHalfFull || _hostStatus.FreeDiskBytes < LogRetention.MinFreeDiskBytes;
         var storedIndex = GetRunningPeers(LogRetention.PeerTimeout)
-            .Where(peer => !_proposals.LogSpace.IsHalfFull || CurrentAndFutureVoters.Contains(peer))
+            .Where(peer => !isSpaceLow || CurrentAndFutureVoters.Contains(peer))
             .Select(peer => _peerStatuses[peer].Status.StoredIndex)
             .Append(_savedSnapshotIndex)
             .Min();

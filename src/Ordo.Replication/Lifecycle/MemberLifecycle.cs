@@ -199,7 +199,8 @@ public sealed partial class MemberLifecycle
             Effects.Enqueue(new LifecycleEffect.PostInput(new HandshakeReceivedInput(handshake)));
         }
 
-        if (handshake.IsSenderRolledBack)
+        var clusterId = _joinMachine.Identity.Configuration?.ClusterId;
+        if (handshake.IsSenderRolledBack && handshake.SenderConfiguration?.ClusterId == clusterId)
         {
             Effects.Enqueue(new LifecycleEffect.PostInput(new PeerRolledBackInput(handshake.From)));
         }

@@ -81,11 +81,13 @@ internal sealed class MembershipManager(
     /// </summary>
     /// <remarks>
     /// A member that waits to join counts too. The leader could let it join with an old version while the command that
-    /// raises the level is on its way to the log.
+    /// raises the level is on its way to the log. A permanent learner that has not connected does not count. If it is
+    /// too old, it stops at that command until it is upgraded.
     /// </remarks>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
             .Members.Where(entry => entry.Id != self && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level)
+            .Where(entry => entry.ShouldBeVoter || _maxFeatureLevelByMember.ContainsKey(entry.Id))
             .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
 
     /// <summary>Returns why a member that is waiting to join or to vote is refused, or null.</summary>
@@ -235,12 +237,13 @@ internal sealed class MembershipManager(
             }
         }
 
-        // TLS becomes mandatory once all members support it.
+        // TLS becomes mandatory once all current and future voters support it.
         return
             !Configuration.RequiresPeerTls
             && isSecure
             && Configuration.Members.All(entry =>
                 entry.Id == self
+                || !entry.ShouldBeVoter
                 || (
                     _lastHandshakeByMemberNumber.TryGetValue(entry.Id.Value, out var last)
                     && last.Handshake is { SenderSupportsTls: true } lastHandshake
@@ -256,12 +259,12 @@ internal sealed class MembershipManager(
     }
 
     /// <summary>
-    /// Returns whether a corrupt member can be replaced without an operator. No member may be waiting to join or to be
-    /// promoted, and a quorum of the remaining voters must have caught up.
+    /// Returns whether a corrupt member can be replaced without an operator. No member may be waiting to become a
+    /// voter, and a quorum of the remaining voters must have caught up.
     /// </summary>
     /// <remarks>Members are replaced one at a time, so that acknowledged entries always remain on a quorum.</remarks>
     private bool CanReplaceAutomatically(ClusterConfiguration replaced, ILogBackend log, Instant now) =>
-        Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
+        Configuration.Members.All(entry => entry.IsVoter == entry.ShouldBeVoter)
         && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.IsMemberCaughtUp(voter))
             > replaced.Membership.Voters.Count
         && ValidateConfiguration(replaced, log, now) is null;

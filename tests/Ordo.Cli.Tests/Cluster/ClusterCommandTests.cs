@@ -86,6 +86,23 @@ public sealed class ClusterCommandTests
         Assert.Equal(warns, warnings.Contains("only one voter", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Certificate_of_a_learner_is_checked_without_a_connection()
+    {
+        var learner = CreateVoter(4, MemberRole.Unreachable) with
+        {
+            Address = "192.0.2.1:7410",
+            Voter = false,
+            Learner = true,
+            CertificateExpiresAt = DateTimeOffset.UnixEpoch,
+        };
+        var cluster = Healthy with { Members = [learner], CertificateExpiresAt = DateTimeOffset.MaxValue };
+
+        var warnings = await CertificateCheck.FindWarningsAsync(new(Servers: []), cluster);
+
+        Assert.Contains("member 4 expires", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
     private Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
         ClusterProbe.FetchMostCompleteStatusAsync(members, LeaderTimeout, _clock);
 

@@ -34,11 +34,11 @@ public sealed class RegisterReconciliationTests
 
         Assert.Equal(
             [
-                "2026-07-01: issued, but not in the register",
-                "2026-07-7: void (jam), but issued",
-                "2026-07-1024: not issued",
-                "2026-07-2047: issued 2 times",
-                "2026-07-3001: issued, but not in the register",
+                "2026-07-01: in use, but not in the register",
+                "2026-07-7: in use, but void: jam",
+                "2026-07-1024: issued, but not in use",
+                "2026-07-2047: in use 2 times",
+                "2026-07-3001: in use, but not in the register",
             ],
             result.Differences.Select(difference => $"{difference.Number}: {difference.Description}")
         );

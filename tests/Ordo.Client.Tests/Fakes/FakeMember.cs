@@ -91,6 +91,8 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>The address of this member in replies to GetCluster, or null for its real address.</summary>
     public string? AdvertisedAddress { get; set; }
 
+    public bool IsLearner { get; set; }
+
     /// <summary>Whether the member acts as if a proxy removed the cluster ID from each request.</summary>
     public bool IgnoresClusterId { get; set; }
 
@@ -232,7 +234,8 @@ internal sealed class FakeMember : IAsyncDisposable
                     {
                         Id = (uint)member._memberId,
                         Role = member._memberId == _cluster.LeaderId ? Role.Leader : Role.Follower,
-                        Voter = true,
+                        Voter = !member.IsLearner,
+                        Learner = member.IsLearner,
                         Address = member.AdvertisedAddress ?? member.Address,
                     }),
             },

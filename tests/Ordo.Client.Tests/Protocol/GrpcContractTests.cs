@@ -23,6 +23,7 @@ public sealed class GrpcContractTests
                 "AdvanceSequence",
                 "PreviewAdvance",
                 "ResumeSequence",
+                "PreviewResume",
                 "ResumeNewNames",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)

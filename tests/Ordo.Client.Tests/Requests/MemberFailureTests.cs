@@ -66,6 +66,17 @@ public sealed class MemberFailureTests
     }
 
     [Fact]
+    public async Task Learner_is_not_discovered()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3, options => options.Endpoints.RemoveAt(2));
+        harness.FakeMembers[2].IsLearner = true;
+
+        await harness.Client.GetClusterAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(2, harness.Client.ConnectionManager.GetKnownAddresses().Count);
+    }
+
+    [Fact]
     public async Task Fails_over_to_a_discovered_member()
     {
         await using var harness = await ClientHarness.StartAsync(members: 3, options => options.Endpoints.RemoveAt(2));

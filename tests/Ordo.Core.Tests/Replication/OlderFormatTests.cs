@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Ordo.Primitives;
-using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Replication.Tests;
@@ -48,15 +47,13 @@ public sealed class OlderFormatTests
     [Fact]
     public void Backup_is_rejected_with_both_versions()
     {
-        var writer = new ByteWriter();
-        BackupFile.Write(Guid.NewGuid(), new OrdoState(), writer.WriteBytes);
-        var backup = writer.ToArray();
+        var backup = new BackupManifest(Guid.NewGuid(), Member: 1, new SnapshotManifest(1, 1, [])).Encode();
         "ORDOBAK1"u8.CopyTo(backup);
 
         Assert.Equal(
-            "The backup has format version 1, but this version of Ordo reads only format version 3. Restore the "
+            "The backup has format version 1, but this version of Ordo reads only format version 4. Restore the "
                 + "backup with the version of Ordo that wrote it.",
-            Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup))).Message
+            Assert.Throws<InvalidDataException>(() => BackupManifest.Read(new MemoryStream(backup))).Message
         );
     }
 

@@ -75,7 +75,8 @@ public sealed class SuspensionTests
         _driver.Require(Resume.Omitted("ids"), CommandStatus.SkipRequired);
         _driver.Require(Resume.Omitted("ids", long.MaxValue), CommandStatus.SequenceExhausted);
         _driver.Require(Resume.Omitted("ids", skip: 100));
-        Assert.Equal(Unchanged, _driver.Require(Resume.Omitted("ids", skip: 500)));
+        Assert.Equal(Unchanged, _driver.Require(Resume.Omitted("ids", skip: 100)));
+        _driver.Require(Resume.Omitted("ids", skip: 101), CommandStatus.SkipTooLate);
         _driver.Require(Resume.Omitted("inv", skip: 100));
         Assert.Equal(["111", "INV-202610-002", Suspended], [Next("ids"), Next("inv", October), Next("new")]);
     }
@@ -88,6 +89,30 @@ public sealed class SuspensionTests
         Assert.Equal("11", Next("ids"));
         Assert.Equal(Changed, _driver.Require(Resume.After("ids", "900", "20")));
         Assert.Equal("901", Next("ids"));
+    }
+
+    [Fact]
+    public void Preview_predicts_the_status_of_a_resume()
+    {
+        _driver.BackUpAndRestore();
+        ResumeSequenceCommand[] commands =
+        [
+            Resume.Unused("inv"),
+            Resume.Unused("missing"),
+            Resume.Omitted("ids"),
+            Resume.After("ids", "12", "x"),
+            Resume.After("ids", $"{long.MaxValue}"),
+            Resume.After("inv", "INV-202610-99999999"),
+            Resume.After("inv", "INV-202610-009"),
+            Resume.After("ids", "12"),
+            Resume.Omitted("ids", skip: 1),
+        ];
+        foreach (var command in commands)
+        {
+            var preview = _driver.State.Registers.PreviewResume(command, creation: null, earlierSeries: []);
+            var rejection = preview.Rejection ?? preview.RejectedNumbers.FirstOrDefault()?.Result;
+            _driver.Require(command, rejection?.Status ?? CommandStatus.Ok);
+        }
     }
 
     [Fact]

@@ -6,8 +6,10 @@ public sealed class BackupUserTests
 {
     private const string AdminToken = "the-token-of-the-first-admin";
 
-    [Fact]
-    public async Task Backup_permission_allows_nothing_else_and_only_a_stored_backup_counts()
+    [Theory]
+    [InlineData("backup ordo.backup --verify")]
+    [InlineData("backup confirm")]
+    public async Task Backup_permission_allows_nothing_else_and_only_a_stored_backup_counts(string confirmingCommand)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             cluster.SetConfigSection("access", new() { ["adminToken"] = AdminToken })
@@ -34,11 +36,12 @@ public sealed class BackupUserTests
         Assert.Equal("forbidden", (await SendAsync(writer, HttpMethod.Post, "v1/cluster/backup/confirm")).ErrorCode);
 
         (await RunAsync(backup, "backup", "-")).AssertSuccess();
+        (await RunAsync(backup, "backup", "backups/", "--no-confirm")).AssertSuccess();
         Assert.Matches(
             @"ordo_backup_confirmed_seconds\S* 0\s",
             (await SendAsync(backup, HttpMethod.Get, "metrics")).Body
         );
-        (await RunAsync(backup, "backup", "ordo.backup", "--verify")).AssertSuccess();
+        (await RunAsync(backup, confirmingCommand.Split(' '))).AssertSuccess();
         Assert.Matches(
             @"ordo_backup_confirmed_seconds\S* \d{10}\s",
             (await SendAsync(backup, HttpMethod.Get, "metrics")).Body

@@ -71,6 +71,22 @@ public sealed class ConfigureCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Standby_and_voters_do_not_list_each_other()
+    {
+        (await ConfigureAsync("10.0.0.1 --standby 10.0.0.2")).AssertFailedWithOneErrorLine(2, "listed hosts");
+        (await ConfigureAsync("10.0.0.1 10.0.0.2 --standby 10.0.0.2")).AssertSuccess();
+        (await ConfigureAsync("")).AssertSuccess();
+
+        Assert.DoesNotContain("10.0.0.2", Read("member-1/ordo.json"), StringComparison.Ordinal);
+        Assert.DoesNotContain("10.0.0.2", Read("../contexts.json"), StringComparison.Ordinal);
+        Assert.DoesNotContain("10.0.0.1", Read("member-2/ordo.json"), StringComparison.Ordinal);
+
+        (await ConfigureAsync("- 10.0.0.2")).AssertFailedWithOneErrorLine(2, "--standby -");
+        (await ConfigureAsync("- 10.0.0.2 --standby -")).AssertSuccess();
+        Assert.Contains("10.0.0.2", Read("../contexts.json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Mistake_changes_nothing()
     {
         (await ConfigureAsync("")).AssertFailedWithOneErrorLine(2, "List 1 to");

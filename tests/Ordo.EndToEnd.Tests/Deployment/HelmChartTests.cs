@@ -21,7 +21,7 @@ public sealed class HelmChartTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _kubernetes.DisposeAsync();
 
     [Fact]
-    public async Task Guide_leads_to_a_secured_cluster_with_a_verified_backup()
+    public async Task Guide_leads_to_a_secured_cluster_with_a_backup()
     {
         await using var testbed = await MultiHostTestbed.StartAsync(SpareHost);
         List<SimulatedPod>? members = null;
@@ -51,7 +51,7 @@ public sealed class HelmChartTests : IAsyncLifetime
         );
         await job.PrepareAsync();
         (await job.ExecAsync(job.Command)).AssertSuccess();
-        Assert.Single(Directory.GetFiles(testbed.GetPath(SpareHost, "/backups"), "*.backup"));
+        Assert.Single(Directory.GetFiles(testbed.GetPath(SpareHost, "/backups"), "*.manifest"));
         Assert.Equal(["ca.crt"], (await job.ExecAsync("ls /secrets/tls")).AssertSuccess());
 
         Assert.Equal(

@@ -31,11 +31,17 @@ internal static partial class Runbook
                     "cp",
                     [.. sources, testbed.GetHomeDirectory(target - '0')]
                 )
-                : await testbed.RunShellOnHostAsync(step.Host, step.Command);
+                : await testbed.RunShellOnHostAsync(step.Host, Confirm(step.Command));
             var hasExpectedOutput = step.Output.Length == 0 || string.Join('\n', result.OutputLines) == step.Output;
             Assert.True(result.ExitCode == 0 && hasExpectedOutput, $"{step} failed. {result}");
         }
     }
+
+    /// <summary>Answers the question that an operator would answer at a terminal.</summary>
+    private static string Confirm(string command) =>
+        command.Split(' ').Any(word => word is "--yes" or "--dry-run")
+            ? command
+            : command.Replace("seq resume", "seq resume --yes", StringComparison.Ordinal);
 
     private static int[] ParsePrompt(string prompt) =>
         prompt switch

@@ -31,6 +31,7 @@ public sealed class RunbookTests
         await AssertBlockedPeerPortIsExplainedAsync(testbed);
         await Runbook.RunAsync(testbed, installation[initIndex..]);
         await AssertMistakesAreExplainedAsync(testbed);
+        await AssertRetireNeedsConfirmationAsync(testbed);
         await AssertMachineHasNoOtherSecretsAsync(testbed, 1);
         await AssertSystemdUnitValidAsync(testbed, 1);
         await AssertRestartsAfterKillAsync(testbed, 2);
@@ -40,16 +41,22 @@ public sealed class RunbookTests
         [
             "replace-a-machine",
             "disk-full",
-            "back-up-and-restore",
+            "back-up",
+            "restore",
             "upgrade",
             "add-a-machine",
             "renew-certificates",
             "everything-lost",
+            "standby",
         ];
         foreach (var runbook in remainingRunbooks)
         {
-            await Runbook.RunAsync(testbed, Runbook.Read(runbook));
+            // BucketDrillTests runs the steps that need a bucket.
+            var steps = Runbook.Read(runbook).TakeWhile(step => step.Command != "scp restic.env ordo1:").ToList();
+            await Runbook.RunAsync(testbed, backend == "etcd" ? WithEtcdPrefix(steps, $"ordo-{runbook}/") : steps);
         }
+
+        await AssertRestoreKeepsOwnerAndFollowsNoLinkAsync(testbed);
 
         var pages = Directory
             .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "runbooks"))
@@ -57,6 +64,66 @@ public sealed class RunbookTests
         Assert.Equal(
             remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),
             pages.Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Restore_of_three_machines_needs_at_most_eight_commands()
+    {
+        var steps = Runbook.Read("restore");
+        var first = steps.FindIndex(IsRetire);
+        var last = steps.FindIndex(step => step.Command.Contains("seq resume", StringComparison.Ordinal));
+        var commands = steps[first..(last + 1)];
+
+        Assert.InRange(commands.Count, 1, 8);
+        Assert.Equal(3, commands.TakeWhile(IsRetire).Count());
+        Assert.All(commands, step => Assert.DoesNotMatch("[&;|(]", step.Command));
+    }
+
+    private static bool IsRetire(Runbook.Step step) => step.Command == "ordo-retire --yes";
+
+    /// <summary>Follows the section "Restore on etcd" in a runbook that creates a new cluster.</summary>
+    private static List<Runbook.Step> WithEtcdPrefix(List<Runbook.Step> steps, string prefix)
+    {
+        var changed = steps.ConvertAll(step =>
+            IsRetire(step) ? step with { Command = $"{step.Command} --etcd-prefix {prefix}" } : step
+        );
+        if (steps.Exists(IsRetire))
+        {
+            var script = $"""
+                sed -i '/"prefix"/s|ordo-.*/|{prefix}|' prod/ordo.json
+                ./ordo cluster configure --out prod
+                """;
+            changed.Insert(steps.FindIndex(IsRetire), new Runbook.Step(Runbook.OperatorHost, script));
+        }
+
+        return changed;
+    }
+
+    private static Task AssertRetireNeedsConfirmationAsync(MultiHostTestbed testbed) =>
+        Runbook.RunAsync(
+            testbed,
+            new Runbook.Step(1, "ordo-retire --help && ! ordo-retire && ! ordo-retire --yes --help"),
+            new Runbook.Step(1, "systemctl is-active ordo && systemctl is-enabled ordo")
+        );
+
+    /// <summary>Runs as root on a machine that has backups, with the leftovers of an interrupted restore.</summary>
+    private static async Task AssertRestoreKeepsOwnerAndFollowsNoLinkAsync(MultiHostTestbed testbed)
+    {
+        const string Restore = "ordo restore /var/lib/ordo-backups --config /etc/ordo/ordo.json --data target";
+        await Runbook.RunAsync(
+            testbed,
+            new Runbook.Step(1, "systemctl stop ordo-backup.timer ordo-backup.service"),
+            new Runbook.Step(1, "install -d -o ordo target && touch target/restoring target/partial"),
+            new Runbook.Step(1, "mkdir victim && ln -s ../victim target/snapshots")
+        );
+
+        (await testbed.RunShellOnHostAsync(1, Restore)).AssertFailedWithOneErrorLine(1, "symbolic link");
+
+        await Runbook.RunAsync(
+            testbed,
+            new Runbook.Step(1, $"rmdir victim && rm target/snapshots && {Restore}"),
+            new Runbook.Step(1, "find target ! -user ordo | wc -l", "0")
         );
     }
 
@@ -172,7 +239,7 @@ public sealed class RunbookTests
     /// Creates an archive like that of <c>eng/release</c>, but with a script that launches the test build of
     /// <c>ordo</c>.
     /// </summary>
-    private static async Task CreateReleaseArchiveAsync(string folder)
+    internal static async Task CreateReleaseArchiveAsync(string folder)
     {
         var releaseFolder = Directory.CreateDirectory(Path.Combine(folder, ReleaseArchiveName)).FullName;
         (

@@ -149,9 +149,13 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         var exported = File.ReadAllLines(await console.DownloadAsync("Export CSV"));
         Assert.Equal(["number", "2026/3"], exported.Select(line => line.Split(',')[0]));
 
+        // The rows of the other sequence spread the file over several requests.
         var list =
-            "\uFEFFnumber;note\r\n2025/1\r\n\"2026/1\";\"line\n2026/4\"\n2026/2\n2026/2\n2026/3\n2026/9"u8.ToArray();
-        await CheckAgainstListAsync(console, list);
+            "\uFEFFnumber;sequence\r\n2025/1;invoices\r\n\"2026/1\";invoices\n2026/2;invoices\n"
+            + string.Concat(Enumerable.Repeat("2026/4;other\n", 10_000))
+            + "2026/2;invoices\n2026/3;invoices\n2026/9;invoices";
+        await CheckAgainstListAsync(console, System.Text.Encoding.Unicode.GetBytes(list));
+        await Expect(console.Dialog).ToContainTextAsync("Rows of other sequences: 10,000.");
         await Expect(console.Dialog).ToContainTextAsync("Checked 4 numbers and found 4 differences");
         await Expect(console.Dialog.GetByRole(AriaRole.Cell))
             .ToContainTextAsync([
@@ -160,9 +164,9 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
                 "2026/3",
                 "but void",
                 "2026/4",
-                "missing",
+                "issued, but not in use",
                 "2026/9",
-                "never issued",
+                "in use, but not in the register",
             ]);
     }
 
@@ -409,7 +413,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
             MimeType = "text/csv",
             Buffer = list,
         };
-        await console.Button("Check against a list").ClickAsync();
+        await console.Button("Check numbers in use").ClickAsync();
         await console.Dialog.GetByLabel("The numbers").SetInputFilesAsync(file);
         await console.SubmitAsync();
     }

@@ -22,7 +22,11 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
         var size = await client.Admin.BackupAsync(backup, cancellationToken: Token);
         Assert.Equal(backup.Length, size);
         Assert.True(backup.ToArray().AsSpan().IndexOf(message) > 0);
-        Assert.Equal((await client.GetClusterAsync(Token)).Id, BackupFile.ReadVerifiedClusterId(backup));
+        backup.Position = 0;
+        var archive = BackupArchive.Open(backup);
+        Assert.Equal((await client.GetClusterAsync(Token)).Id, archive.Manifest.ClusterId);
+        var snapshot = archive.Manifest.Snapshot;
+        Assert.Equal(snapshot.TotalBytes, snapshot.Files.SelectMany(archive.Read).Sum(chunk => chunk.Length));
     }
 
     [Theory]

@@ -10,6 +10,8 @@ namespace Ordo.Server.Tests.Embedded;
 [Kind(TestKind.RealTime)]
 public sealed class ResumeTests : IAsyncDisposable
 {
+    private static readonly ResumeOptions All = new() { All = true };
+
     private readonly EmbeddedHostHarness _hosts = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -17,21 +19,25 @@ public sealed class ResumeTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     [Fact]
-    public async Task Only_the_last_batch_of_used_numbers_resumes_a_sequence()
+    public async Task Plan_lists_the_bad_rows_of_all_batches_and_creates_only_sequences_whose_numbers_fit()
     {
         var client = await StartRestoredMemberAsync();
         var invoices = client.GetSequence("invoices");
-        await invoices.CreateAsync(new() { Format = "{series}/{id}" }, Token);
-        var numbers = Enumerable.Range(0, 2000).Select(series => $"S{series}/41").ToArray();
+        var options = new ResumeOptions { DefineMissing = _ => new() { Format = "{series}/{id}" } };
+        string[] rows = [.. Enumerable.Range(0, 2000).Select(series => $"invoices,S{series}/41"), "invoices,S0/9"];
+        string[] bad = ["invoices,typo", "invoices,s0/42", "invoices,", "invoices,S1/20260115"];
 
-        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            client.Admin.ResumeSequenceAsync("invoices", [.. numbers, "typo"], Token)
+        var plan = await PlanAsync(client, options, [.. rows, .. bad, "other,A/1"]);
+        Assert.Equal(
+            ["Line 2002", "Line 2003", "Line 2004", "Line 2005"],
+            plan.Errors.Select(error => error.Split(": ")[1])
         );
-        Assert.Equal(OrdoErrorCode.FormatMismatch, rejection.ErrorCode);
-        await AssertSuspendedAsync(NextAsync("S0"));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => plan.ApplyAsync(cancellationToken: Token));
+        var created = Assert.Single(await client.ListSequencesAsync(cancellationToken: Token).ToListAsync(Token));
+        Assert.Equal(("other", false), (created.Name, created.Suspended));
 
-        Assert.True(await client.Admin.ResumeSequenceAsync("invoices", numbers, Token));
-        Assert.False(await client.Admin.ResumeSequenceAsync("invoices", numbers, Token));
+        await ResumeAsync(client, options, rows);
+        Assert.False((await PlanAsync(client, options, rows)).HasChanges);
         Assert.Equal((42, 42, 1), (await NextAsync("S0"), await NextAsync("S1999"), await NextAsync("new")));
 
         async Task<long> NextAsync(string series) =>
@@ -39,39 +45,92 @@ public sealed class ResumeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Advance_does_not_resume_and_a_margin_is_skipped_once()
+    public async Task Margin_can_be_repeated_but_not_increased()
     {
         var client = await StartRestoredMemberAsync();
         var tickets = client.GetSequence("tickets");
-        Assert.True((await tickets.CreateAsync(cancellationToken: Token)).Suspended);
+        await tickets.CreateAsync(cancellationToken: Token);
+        Assert.Single((await PlanAsync(client, All)).Errors);
 
-        Assert.True(
-            await tickets.AdvanceAsync(41, cancellationToken: Token) is { PreviousNext: "1", Next: "42", Changed: true }
-        );
-        Assert.True(await tickets.AdvanceAsync(7, cancellationToken: Token) is { Next: "42", Changed: false });
-        await AssertSuspendedAsync(client.Admin.ResumeUnusedSequenceAsync("tickets", Token));
-        await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: null, Token));
+        await ResumeAsync(client, All with { Skip = 100 });
+        Assert.Equal(101, await tickets.NextAsync(Token));
+        Assert.Equal(1, await client.GetSequence("new").NextAsync(Token));
 
-        Assert.True(await client.Admin.ResumeOmittedSequenceAsync("tickets", skip: 100, Token));
-        Assert.False(await client.Admin.ResumeOmittedSequenceAsync("tickets", skip: 100, Token));
-        Assert.Equal(142, await tickets.NextAsync(Token));
+        await ResumeAsync(client, All with { Skip = 100 });
+        var larger = await PlanAsync(client, All with { Skip = 101 });
+        Assert.StartsWith("tickets: Nothing was skipped", Assert.Single(larger.Errors), StringComparison.Ordinal);
+        Assert.Equal(102, await tickets.NextAsync(Token));
+    }
+
+    [Fact]
+    public async Task Unknown_name_blocks_only_new_names_and_the_sequences_that_it_could_mean()
+    {
+        var client = await StartRestoredMemberAsync();
+        await client.GetSequence("invoices").CreateAsync(new() { Format = "INV-{id}" }, Token);
+        await client.GetSequence("receipts").CreateAsync(new() { Format = "R-{id}" }, Token);
+
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => ResumeAsync(client, All, "invioces,INV-7"));
+
+        var sequences = await client.ListSequencesAsync(cancellationToken: Token).ToListAsync(Token);
+        Assert.Equal("invoices", Assert.Single(sequences, sequence => sequence.Suspended).Name);
+        await AssertSuspendedAsync(client.GetSequence("new").NextAsync(Token).AsTask());
+    }
+
+    [Theory]
+    [InlineData("invoices,A/4", "is behind")]
+    [InlineData("invoices,B/4", "lacks the period or series of A/5")]
+    [InlineData("other,8", "omits the sequence")]
+    public async Task Signs_of_an_incomplete_export_are_reported(string row, string warning)
+    {
+        var client = await StartRestoredMemberAsync();
+        await client.GetSequence("invoices").CreateAsync(new() { Format = "{series}/{id}" }, Token);
+        await client.GetSequence("invoices").AdvanceAsync("A/5", cancellationToken: Token);
+
+        var plan = await PlanAsync(client, All with { DefineMissing = _ => new() }, row);
+
+        Assert.Contains(warning, Assert.Single(plan.Warnings), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => PlanAsync(client, All));
+    }
+
+    [Fact]
+    public async Task Without_a_restore_numbers_create_and_raise_but_a_margin_and_a_deleted_name_fail()
+    {
+        var client = EmbeddedHostHarness.GetOrdoClient(await _hosts.StartHostAsync());
+        var options = All with { DefineMissing = _ => new() };
+        await client.GetSequence("a").NextAsync(Token);
+
+        await ResumeAsync(client, options, "a,5", "b,7");
+        Assert.Equal(6, await client.GetSequence("a").NextAsync(Token));
+        Assert.Equal(8, await client.GetSequence("b").NextAsync(Token));
+
+        Assert.Single((await PlanAsync(client, options with { Skip = 1 }, "a,5")).Errors);
+        await client.GetSequence("b").DeleteAsync(cancellationToken: Token);
+        Assert.Single((await PlanAsync(client, options, "b,9")).Errors);
     }
 
     [Fact]
     public async Task After_a_second_restore_a_sequence_must_be_named_before_new_names_resume()
     {
         var client = await StartRestoredMemberAsync(isSuspendedInBackup: true);
-        var tickets = client.GetSequence("tickets");
-        Assert.True((await tickets.CreateAsync(cancellationToken: Token)).MustBeNamed);
+        Assert.True((await client.GetSequence("tickets").CreateAsync(cancellationToken: Token)).MustBeNamed);
 
-        await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: 0, Token));
-        await AssertSuspendedAsync(client.Admin.ResumeNewNamesAsync(allSequencesCreated: true, Token));
-        Assert.True(await client.Admin.ResumeUnusedSequenceAsync("tickets", Token));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => ResumeAsync(client, All with { Skip = 0 }));
         await AssertSuspendedAsync(client.GetSequence("new").NextAsync(Token).AsTask());
 
-        Assert.True(await client.Admin.ResumeNewNamesAsync(allSequencesCreated: true, Token));
+        await ResumeAsync(client, All, "tickets");
         Assert.Equal(1, await client.GetSequence("new").NextAsync(Token));
     }
+
+    /// <summary>Plans rows of <c>sequence,number</c>. A name alone states that the sequence has no numbers.</summary>
+    private static Task<ResumePlan> PlanAsync(IOrdoClient client, ResumeOptions options, params string[] rows)
+    {
+        var numbers = rows.Select(row => row.Split(','))
+            .Select((fields, index) => new UsedNumber(fields[0], fields.ElementAtOrDefault(1)) { Line = index + 1 });
+        return client.Admin.PlanResumeAsync(numbers.ToAsyncEnumerable(), options, Token);
+    }
+
+    private static async Task ResumeAsync(IOrdoClient client, ResumeOptions options, params string[] rows) =>
+        await (await PlanAsync(client, options, rows)).ApplyAsync(cancellationToken: Token);
 
     private static async Task AssertSuspendedAsync(Task call) =>
         Assert.Equal(

@@ -7,6 +7,8 @@ using Ordo.Replication.Wire;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
+using Ordo.Storage;
+using ClusterHealth = Ordo.Protocol.V1.ClusterHealth;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -43,7 +45,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         foreach (var id in new[] { 2, 3 })
         {
             await StartMemberAsync(id, configuredMembers: 3);
-            var address = $"127.0.0.1:{_memberConfigEntries[id - 1].PeerPort}";
+            var address = GetPeerAddress(id);
             await ChangeMembershipAsync(1, new MembershipRequest(MembershipRequestKind.AddVoter, Address: address));
             await WaitForVotersAsync(id);
             Assert.Equal(id, await AllocateIdAsync(id));
@@ -106,6 +108,59 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         Assert.Equal(InitializationOutcome.Initialized, await InitializeAsync(1));
         await SendHandshakeOfOtherClusterAsync(1);
         Assert.Equal(1, await AllocateIdAsync(1));
+        Assert.Equal(ClusterHealth.Healthy, HealthRules.GetHealth(await GetMemberHost(1).GetClusterStatusAsync()));
+        Assert.Null(GetMemberHost(1).PeerRejectionReason);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Tier(TestTier.Integration)]
+    public async Task Another_cluster_at_a_learners_address_degrades_health_until_it_stops(bool isSecure)
+    {
+        _tlsFilePaths = isSecure ? WriteCaAndMemberCertificate() : _tlsFilePaths;
+        await StartVoterWithLostLearnerAsync();
+        var other = DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [new MemberId(2)], Guid.NewGuid)[0];
+        MemberDirectory.SaveIdentity(PosixDisk.CreateDirectory(_memberConfigEntries[1].Data), other);
+        await StartMemberAsync(2, configuredMembers: 2);
+
+        await WaitForStatusAsync("degraded health", status => HealthRules.GetHealth(status) == ClusterHealth.Degraded);
+        Assert.Contains(
+            $"{other.Configuration!.ClusterId}, answers at {GetPeerAddress(2)}",
+            HealthRules.Explain(await GetMemberHost(1).GetClusterStatusAsync()),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(1, await AllocateIdAsync(1));
+
+        await StopMemberAsync(2);
+        await WaitForStatusAsync("good health", status => HealthRules.GetHealth(status) == ClusterHealth.Healthy);
+    }
+
+    [Fact]
+    public async Task Drill_cannot_capture_an_empty_member()
+    {
+        await StartMemberAsync(2, configuredMembers: 2);
+        var empty = GetMemberHost(2).Peers.CreateOutgoingHandshake(MemberId.None);
+
+        await SendHandshakeOfOtherClusterAsync(2, empty.DirectoryId);
+
+        Assert.Equal(Guid.Empty, GetMemberHost(2).ClusterId);
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Empty_member_of_a_drill_cannot_take_the_place_of_an_awaited_member()
+    {
+        await StartVoterWithLostLearnerAsync();
+        await ChangeMembershipAsync(1, new MembershipRequest(MembershipRequestKind.Replace, 2));
+
+        await SendHandshakeAsync(
+            new Handshake(new(2), new(1), Guid.NewGuid(), SenderConfiguration: null, PeerAddress: GetPeerAddress(2))
+        );
+        Assert.Equal(1, await AllocateIdAsync(1));
+
+        await StartMemberAsync(2, configuredMembers: 2);
+        Assert.Equal(2, await AllocateIdAsync(2));
     }
 
     [Fact]
@@ -136,6 +191,19 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     }
 
     private MemberHost GetMemberHost(int id) => _runningServers[id].MemberHost;
+
+    private string GetPeerAddress(int id) => $"127.0.0.1:{_memberConfigEntries[id - 1].PeerPort}";
+
+    private async Task StartVoterWithLostLearnerAsync()
+    {
+        await StartMemberAsync(1, configuredMembers: 1);
+        Assert.Equal(InitializationOutcome.Initialized, await InitializeAsync(1));
+        await StartMemberAsync(2, configuredMembers: 2);
+        var request = new MembershipRequest(MembershipRequestKind.AddLearner, Address: GetPeerAddress(2));
+        await ChangeMembershipAsync(1, request);
+        await StopMemberAndDeleteDataAsync(2);
+        await WaitForStatusAsync("member 2 is down", status => HealthRules.FindProblem(status.Members[1]) is not null);
+    }
 
     /// <summary>Starts a member whose configuration lists the first members.</summary>
     private async Task StartMemberAsync(int id, int configuredMembers, TimeSpan discoveryPeriod = default)
@@ -203,10 +271,12 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     }
 
     private Task WaitForVotersAsync(int count) =>
+        WaitForStatusAsync($"{count} voters", status => status.Members.Count(member => member.IsVoter) == count);
+
+    private Task WaitForStatusAsync(string description, Func<ClusterStatus, bool> condition) =>
         _clock.AdvanceUntilAsync(
-            $"{count} voters",
-            async () =>
-                (await GetMemberHost(1).GetClusterStatusAsync()).Members.Count(member => member.IsVoter) == count,
+            description,
+            async () => condition(await GetMemberHost(1).GetClusterStatusAsync()),
             TestClockExtensions.ShortStep
         );
 
@@ -239,17 +309,27 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     /// <summary>
     /// Sends a member an unencrypted handshake that appears to come from another cluster that includes it.
     /// </summary>
-    private async Task SendHandshakeOfOtherClusterAsync(int id)
+    private Task SendHandshakeOfOtherClusterAsync(int id, Guid? directoryId = null)
     {
         var (from, to) = (new MemberId(9), new MemberId(id));
         var directoryIds = new[] { from, to }.ToDictionary(member => member, _ => Guid.NewGuid());
+        directoryIds[to] = directoryId ?? directoryIds[to];
         var handshake = new Handshake(
             from,
             to,
             directoryIds[from],
-            ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds),
+            ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds) with
+            {
+                Version = 1,
+            },
             SenderSupportsTls: true
         );
+        return SendHandshakeAsync(handshake);
+    }
+
+    private async Task SendHandshakeAsync(Handshake handshake)
+    {
+        var id = handshake.To.Value;
         var frame = new ByteWriter();
         HandshakeCodec.Write(frame, handshake);
 

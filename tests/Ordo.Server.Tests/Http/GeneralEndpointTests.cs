@@ -18,7 +18,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
         clusterMember.AsObject().Remove("version");
         Assert.Equal(
-            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0}""",
+            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0,"learner":false}""",
             SerializeWithoutProperty(clusterMember, "appliedIndex")
         );
         Assert.True((long)clusterMember["appliedIndex"]! > 0);

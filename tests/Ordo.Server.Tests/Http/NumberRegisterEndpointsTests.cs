@@ -87,6 +87,17 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     }
 
     [Fact]
+    public async Task Later_part_of_a_file_of_numbers_keeps_the_columns_and_line_numbers()
+    {
+        const string path = "/v1/sequences/bills/register/parse";
+        var part = await _api.SendAsync("POST", path, """{"firstRow":"note;number","text":"x;draft\n"}""");
+        Assert.Equal("draft", (string?)part.BodyJson["numbers"]![0]);
+
+        var malformed = await _api.SendAsync("POST", path, """{"firstRow":"a;number","text":"A1\n","lineOffset":6}""");
+        Assert.Contains("Line 7 needs 2 columns", malformed.BodyText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Series_can_be_previewed_issued_and_exported_for_Excel()
     {
         const string path = "/v1/sequences/weekly";

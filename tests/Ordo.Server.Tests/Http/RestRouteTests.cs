@@ -37,6 +37,7 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
             "UpdateTopic",
             "UpdateUser",
             "KeepAlive",
+            "ParseNumberFile",
         ];
         string[] statedByUrl =
         [

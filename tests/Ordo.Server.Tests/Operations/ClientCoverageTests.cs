@@ -16,9 +16,10 @@ public sealed class ClientCoverageTests
         ["LeaseService.KeepAlive"] = "LeaseService.BatchKeepAlive",
         // The client sends a release as an item of its request stream.
         ["LockService.ReleaseLock"] = "SessionService.Execute",
-        // Only the CLI and the console need reports and this preview.
+        // Only the CLI and the console need reports, files of numbers and this preview.
         ["AuditService.ListAuditRecords"] = "TopicService.ReadMessages",
         ["RegisterService.GetPeriod"] = "SequenceService.GetSequence",
+        ["RegisterService.ParseNumberFile"] = "RegisterService.ListEntries",
         ["SequenceService.PreviewAdvance"] = "SequenceService.GetSequence",
     };
 

@@ -1,7 +1,10 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Runtime;
+using Ordo.Simulation;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -13,23 +16,44 @@ public sealed class BackupTests
     private static readonly Guid ClusterId = new("11111111-2222-3333-4444-555555555555");
     private static readonly MemberId FirstMemberId = new(1);
 
-    [Fact]
-    public void Backup_round_trips_and_truncation_or_corruption_is_rejected()
+    /// <remarks>Damage to the padding of a tar archive, or to some fields of its headers, has no effect.</remarks>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Truncated_or_corrupt_archive_is_rejected_unless_its_content_is_intact(bool isPipe)
     {
-        var backup = CreateBackup(out var state);
-        var (clusterId, restoredState) = BackupFile.Read(new MemoryStream(backup));
-        Assert.Equal((ClusterId, state.Hash), (clusterId, restoredState.Hash));
-        for (var length = 0; length < backup.Length; length++)
+        var state = CreateState();
+        var source = new InMemoryBackup(state);
+        var manifest = source.Manifest with { ClusterId = ClusterId };
+        var archive = Encode(manifest, source.Snapshots);
+        AssertIntact(archive);
+        for (var offset = 0; offset < archive.Length; offset++)
         {
-            Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup[..length])));
+            AssertRejectedOrIntact(archive[..offset]);
+            archive[offset] ^= 1;
+            AssertRejectedOrIntact(archive);
+            archive[offset] ^= 1;
         }
 
-        for (var offset = 0; offset < backup.Length; offset++)
+        void AssertRejectedOrIntact(byte[] bytes)
         {
-            backup[offset] ^= 1;
-            Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup)));
-            Assert.Throws<InvalidDataException>(() => BackupFile.ReadVerifiedClusterId(new MemoryStream(backup)));
-            backup[offset] ^= 1;
+            var failure = Record.Exception(() => AssertIntact(bytes));
+            if (failure is not (null or InvalidDataException))
+            {
+                Assert.Fail($"{failure}");
+            }
+        }
+
+        void AssertIntact(byte[] bytes)
+        {
+            using var input = isPipe
+                ? PipeReader.Create(new ReadOnlySequence<byte>(bytes)).AsStream()
+                : new MemoryStream(bytes);
+            var backup = BackupArchive.Open(input);
+            var restored = InMemoryBackup.Load(backup);
+            restored.VerifyHistory();
+            Assert.Equal(manifest.Encode(), backup.Manifest.Encode());
+            Assert.Equal(state.Hash, restored.Hash);
         }
     }
 
@@ -45,16 +69,16 @@ public sealed class BackupTests
             new OrdoState().CreateSnapshot().WriteTo(writer.Write)
         );
         var manifest = new SnapshotManifest(1, 1, [file, file with { Name = name }]);
-        var backup = BackupFile.Encode(ClusterId, snapshots, manifest).SelectMany(chunk => chunk.ToArray()).ToArray();
+        var backup = Encode(new BackupManifest(ClusterId, Member: 1, manifest), snapshots);
 
-        Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup)));
+        Assert.Throws<InvalidDataException>(() => BackupArchive.Open(new MemoryStream(backup)));
     }
 
     [Fact]
     public void Restored_directory_belongs_to_a_new_cluster()
     {
         var disk = new MemoryDisk();
-        var backup = BackupFile.Read(new MemoryStream(CreateBackup(out _))).State;
+        var backup = new InMemoryBackup(CreateState()).LoadState();
         var configuration = ClusterRestore.PrepareNewCluster(
             backup,
             new MemberId(1),
@@ -64,7 +88,7 @@ public sealed class BackupTests
         );
         var clusterId = configuration.ClusterId;
         RestoreToDisk(disk, configuration, backup);
-        Assert.NotEqual(ClusterId, clusterId);
+        Assert.NotEqual(Guid.Empty, clusterId);
         Assert.Throws<MemberInvariantException>(() => RestoreToDisk(disk, configuration, backup));
 
         using var directory = DataDirectories.Open(disk, "there", new MemberId(1));
@@ -94,7 +118,7 @@ public sealed class BackupTests
         ClusterRestore.ApplyUserChanges(lost, [new CreateUserCommand("old", default, admin)], now);
         using (var restore = DataDirectories.BeginRestore(disk, "there"))
         {
-            var state = BackupFile.Read(new MemoryStream(Encode(lost)), restore.Import).State;
+            var state = new InMemoryBackup(lost).ImportState(restore);
             ClusterRestore.ApplyUserChanges(state, [new CreateUserCommand("new", default, admin)], now);
             var backend = usesEtcd ? new EtcdLogBackendFactory() : null;
             var cluster = ClusterRestore.PrepareNewCluster(state, FirstMemberId, [2], isSecure: false, now, backend);
@@ -116,7 +140,7 @@ public sealed class BackupTests
     [Fact]
     public void Cluster_restored_on_etcd_requires_TLS_from_its_peers_if_it_has_certificates()
     {
-        CreateBackup(out var state);
+        var state = CreateState();
 
         var configuration = ClusterRestore.PrepareNewCluster(
             state,
@@ -135,7 +159,7 @@ public sealed class BackupTests
     [InlineData(true)]
     public void Interrupted_restore_is_detected_and_can_be_repeated(bool usesEtcd)
     {
-        CreateBackup(out var state);
+        var state = CreateState();
         var configuration = ClusterRestore.PrepareNewCluster(
             state,
             FirstMemberId,
@@ -188,7 +212,7 @@ public sealed class BackupTests
     [InlineData("member", "wal-")]
     public void Rejects_a_directory_with_data_but_no_identity_file(params string[] deletedPrefixes)
     {
-        CreateBackup(out var state);
+        var state = CreateState();
         var disk = new MemoryDisk();
         RestoreToDisk(
             disk,
@@ -219,14 +243,14 @@ public sealed class BackupTests
 
     private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        var imported = BackupFile.Read(new MemoryStream(Encode(state)), restore.Import).State;
+        var imported = new InMemoryBackup(state).ImportState(restore);
         restore.WriteMemberFiles(FirstMemberId, configuration, imported, walOptions: TestStorage.SmallLog);
         restore.Complete();
     }
 
-    private static byte[] CreateBackup(out OrdoState state)
+    private static OrdoState CreateState()
     {
-        state = new OrdoState();
+        var state = new OrdoState();
         var command = new ByteWriter();
         CommandCodec.Encode(
             command,
@@ -236,13 +260,9 @@ public sealed class BackupTests
             new NextIdsCommand("a", IdempotencyKey: "k")
         );
         state.Apply(command.WrittenSpan);
-        return Encode(state);
+        return state;
     }
 
-    private static byte[] Encode(OrdoState state)
-    {
-        var backup = new ByteWriter();
-        BackupFile.Write(ClusterId, state, backup.WriteBytes);
-        return backup.ToArray();
-    }
+    private static byte[] Encode(BackupManifest manifest, SnapshotStore files) =>
+        [.. BackupArchive.Encode(manifest, files, DateTimeOffset.UnixEpoch, []).SelectMany(chunk => chunk.ToArray())];
 }

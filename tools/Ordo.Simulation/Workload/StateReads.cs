@@ -144,6 +144,13 @@ internal static class StateReads
         {
             var name = PickSequenceName(state, random);
             return $"{state.Sequences.PreviewAdvance(name, state.Registers.Summarize(name)?.LastNumber + "9")}";
+        }), new("IRegistersView.PreviewResume", (state, random) =>
+        {
+            var name = PickSequenceName(state, random) + (random.NextBool(0.3) ? "-missing" : "");
+            var used = new ResumeEvidence.UsedNumbers([state.Registers.Summarize(name)?.LastNumber + "9", "A/7"]);
+            var creation = new CreateRegisterCommand(name, "{series}/{id}", new PeriodRule(PeriodKind.None));
+            var preview = state.Registers.PreviewResume(new(name, used), creation, earlierSeries: []);
+            return $"{preview.Rejection} {JoinWithCommas(preview.Counters)} {JoinWithCommas(preview.RejectedNumbers)}";
         }), new("IRegistersView.DescribePeriod", (state, random) =>
         {
             var name = PickSequenceName(state, random);

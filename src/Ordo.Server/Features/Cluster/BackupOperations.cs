@@ -95,7 +95,7 @@ internal static class BackupOperations
         // Reading the files blocks. Do it on a dedicated thread, and receive the chunks through a channel.
         var chunks = Channel.CreateBounded<BackupResponse>(capacity: 1);
         var writing = Task.Factory.StartNew(
-            () => WriteBackup(source.Value, call, chunks.Writer),
+            () => WriteBackup(source.Value, request, call, chunks.Writer),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -121,7 +121,12 @@ internal static class BackupOperations
     }
 
     /// <returns>Why the backup has failed, or null.</returns>
-    private static string? WriteBackup(BackupSource source, OperationCall call, ChannelWriter<BackupResponse> chunks)
+    private static string? WriteBackup(
+        BackupSource source,
+        BackupRequest request,
+        OperationCall call,
+        ChannelWriter<BackupResponse> chunks
+    )
     {
         var clock = call.Clock;
         using var timeout = new TimeoutSource(ProgressTimeout, clock, call.Cancellation, call.Host.Stopping);
@@ -144,7 +149,7 @@ internal static class BackupOperations
             }
 
             StartPart();
-            source.Write(call.Member.ClusterId, Send);
+            source.Write(call.Member.ClusterId, call.Member.Id, clock.GetUtcNow(), [.. request.OmittedFiles], Send);
             return null;
         }
         catch (InvalidDataException damage)

@@ -110,6 +110,7 @@ internal static class ClusterOperations
                 Id = (uint)member.Id,
                 Role = member.Role,
                 Voter = member.IsVoter,
+                Learner = !member.ShouldBeVoter,
                 AppliedIndex = member.AppliedIndex,
                 Address = member.ApiAddress,
                 Version = member.SoftwareVersion,

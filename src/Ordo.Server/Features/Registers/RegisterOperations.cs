@@ -16,6 +16,8 @@ internal static class RegisterOperations
     /// <summary>A read blocks the event loop and may wait for the disk, so each covers only a few blocks.</summary>
     private const int EntriesPerRead = 500;
 
+    private const int MaxFilePartLength = 100_000;
+
     public static readonly ReadOperation<PreviewNumberRequest, NextResponse> Preview = new(Permission.Read)
     {
         Target = request => request.Name,
@@ -61,6 +63,18 @@ internal static class RegisterOperations
         Read = (request, state, _) => ReadPeriod(request, state),
     };
 
+    public static readonly ActionOperation<ParseNumberFileRequest, ParseNumberFileResponse> ParseNumberFile = new(
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Validate = request =>
+            request.Text.Length > MaxFilePartLength || request.FirstRow.Length > NumberFileReader.MaxLineLength
+                ? $"The text or the first row is too long. Send parts of up to {MaxFilePartLength:N0} characters."
+                : SequenceRules.ValidateName(request.Name),
+        Run = (request, _) => Task.FromResult(ParseFilePart(request)),
+    };
+
     public static readonly CommandOperation<ClosePeriodRequest, Empty> ClosePeriod = new()
     {
         ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: true),
@@ -100,6 +114,33 @@ internal static class RegisterOperations
         return status == CommandStatus.Ok
             ? new GetPeriodResponse { Counters = { counters.Select(RegisterMapper.ToPeriod) } }
             : RegisterErrors.FromRead(status, request.Name, number: "");
+    }
+
+    private static OperationResult<ParseNumberFileResponse> ParseFilePart(ParseNumberFileRequest request)
+    {
+        var reader = new NumberFileReader(request.Name);
+        if (request.FirstRow.Length > 0)
+        {
+            reader.SetFirstRow(request.FirstRow);
+        }
+
+        using var text = new StringReader(request.Text);
+        var response = new ParseNumberFileResponse();
+        foreach (var row in reader.Read(text, request.LineOffset))
+        {
+            if (row.Error is { } error)
+            {
+                return OperationError.Invalid(error);
+            }
+
+            response.Numbers.Add(row.Number);
+        }
+
+        response.FirstRow = reader.FirstRow ?? "";
+        response.HeaderSkipped = reader.HasHeader;
+        response.EmptyRowCount = (uint)reader.EmptyRowCount;
+        response.OtherSequenceRowCount = (uint)reader.OtherSequenceRowCount;
+        return response.WithoutEmptyFields();
     }
 
     private static string? ValidateDate(string text) =>

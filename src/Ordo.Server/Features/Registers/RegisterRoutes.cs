@@ -27,6 +27,10 @@ internal static class RegisterRoutes
                 Flags = ["bom", "semicolons"],
                 ResponseContentTypes = [ApiJson.ContentType, CsvContentType],
             },
+            Route(Post, "/v1/sequences/{name}/register/parse", RegisterOperations.ParseNumberFile) with
+            {
+                MaxJsonBytes = Protocol.ProtocolLimits.MaxRequestBytes,
+            },
             Route(Get, "/v1/sequences/{name}/preview", RegisterOperations.Preview),
             Route(Post, "/v1/sequences/{name}/void", RegisterOperations.Void),
             Route(Get, "/v1/sequences/{name}/periods/{period}", RegisterOperations.GetPeriod),

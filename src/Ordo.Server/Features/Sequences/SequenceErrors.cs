@@ -33,12 +33,17 @@ internal static class SequenceErrors
             CommandStatus.SequenceMustBeNamed => new(
                 OrdoErrorCode.SequenceSuspended,
                 $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup. "
-                    + "Send its numbers in use, or state that it has none."
+                    + $"Send its numbers in use, or state that it has none (the row '{name},none' in a file)."
             ),
             CommandStatus.SkipRequired => new(
                 OrdoErrorCode.SequenceSuspended,
                 $"'{name}' has no format, so it needs a margin to resume as an omitted sequence. Send how many IDs to "
-                    + "skip, or its highest ID in use."
+                    + "skip (--skip N in the CLI), or its highest ID in use."
+            ),
+            CommandStatus.SkipTooLate => new(
+                OrdoErrorCode.Rejected,
+                $"Nothing was skipped, because '{name}' has already resumed with a smaller margin. Add its highest "
+                    + $"ID to the numbers in use, or raise it with 'ordo seq advance {name} --after ID'."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.SequenceSuspended,

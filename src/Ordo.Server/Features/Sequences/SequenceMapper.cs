@@ -74,6 +74,32 @@ internal static class SequenceMapper
             SkippedCount = advanced.SkippedCount,
         };
 
+    public static PreviewResumeResponse ToPreview(ResumePreview preview, ResumeSequenceCommand command)
+    {
+        var counters = preview.Counters.Select(counter =>
+            new ResumeCounter
+            {
+                Period = counter.Period,
+                Series = counter.Series,
+                Highest = counter.Highest,
+                HighestId = counter.HighestId,
+                Last = counter.Last ?? "",
+                Ahead = counter.Ahead,
+            }.WithoutEmptyFields()
+        );
+        var rejected = preview.RejectedNumbers.Select(number => new RejectedNumber
+        {
+            Index = number.Index,
+            Detail = CommandErrors.FromResult(number.Result, command).Message,
+        });
+        return new()
+        {
+            Counters = { counters },
+            RejectedNumbers = { rejected },
+            Restored = preview.WasRestored,
+        };
+    }
+
     /// <summary>Adds the summary, and the formats and periods if the sequence has a register.</summary>
     public static Sequence AddDetails(Sequence sequence, IStateView state)
     {

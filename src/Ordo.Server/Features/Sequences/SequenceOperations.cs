@@ -13,6 +13,10 @@ internal static class SequenceOperations
     private const string MissingAfter =
         "The request does not say where to continue. Send either afterNumber or afterId.";
 
+    private const string MissingEvidence =
+        "The request does not say which numbers are in use. Send the used numbers, state that there are none, or "
+        + "state that your complete records omit the sequence.";
+
     public static readonly CommandOperation<NextRequest, NextResponse> Next = new()
     {
         Validate = ValidateNext,
@@ -24,7 +28,7 @@ internal static class SequenceOperations
     public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
     {
         Validate = ValidateCreation,
-        ToCommand = ToCreateCommand,
+        ToCommand = request => ToCreateCommand(request.Name, request),
         ToReply = (request, result) => SequenceMapper.ToCreated(request.Name, result.GetPayload<SequenceSettings>()),
         CompleteReply = (_, reply, state, _) => SequenceMapper.AddDetails(reply, state),
         LogsFailure = true,
@@ -110,13 +114,18 @@ internal static class SequenceOperations
 
     public static readonly CommandOperation<ResumeSequenceRequest, ResumeResponse> Resume = new()
     {
-        Validate = request =>
-            request is { Used: null, Unused: false, Omitted: null }
-                ? "The request does not say which numbers are in use. Send the used numbers, state that there are "
-                    + "none, or state that your complete records omit the sequence."
-                : null,
-        ToCommand = request => new ResumeSequenceCommand(request.Name, ToEvidence(request)),
+        Validate = request => request is { Used: null, Unused: false, Omitted: null } ? MissingEvidence : null,
+        ToCommand = request => ToResumeCommand(request.Name, request.Used, request.Omitted),
         ToReply = (_, result) => ToResumeResponse(result),
+    };
+
+    public static readonly ReadOperation<PreviewResumeRequest, PreviewResumeResponse> PreviewResume = new(
+        Permission.Admin
+    )
+    {
+        Target = request => request.Name,
+        Validate = request => ValidateResumePreview(request) ?? ValidateDefinition(request),
+        Read = (request, state, _) => ReadResumePreview(request, state),
     };
 
     public static readonly CommandOperation<ResumeNewNamesRequest, ResumeResponse> ResumeNewNames = new()
@@ -178,17 +187,17 @@ internal static class SequenceOperations
         };
     }
 
-    private static Command ToCreateCommand(CreateSequenceRequest request)
+    private static Command ToCreateCommand(string name, CreateSequenceRequest request)
     {
         var start = request.HasStart ? request.Start : 1;
         var keyRetentionMs = request.KeyRetention?.ToMs();
         if (!request.HasFormat)
         {
-            return new CreateSequenceCommand(request.Name, start, request.HasStep ? request.Step : 1, keyRetentionMs);
+            return new CreateSequenceCommand(name, start, request.HasStep ? request.Step : 1, keyRetentionMs);
         }
 
         return new CreateRegisterCommand(
-            request.Name,
+            name,
             request.Format,
             RegisterMapper.ToPeriodRule(request),
             request.Chronological,
@@ -264,13 +273,45 @@ internal static class SequenceOperations
             ? SequenceErrors.DescribeExhaustion(request.Name, next.Count, sequence)
             : null;
 
-    private static ResumeEvidence ToEvidence(ResumeSequenceRequest request) =>
+    private static ResumeSequenceCommand ToResumeCommand(string name, UsedNumbers? used, OmittedSequence? omitted) =>
+        (used, omitted) switch
+        {
+            ({ } batch, _) => new(name, new ResumeEvidence.UsedNumbers([.. batch.Numbers], batch.HasMore)),
+            (_, { } margin) => new(name, new ResumeEvidence.Omitted(margin.HasSkip ? margin.Skip : null)),
+            _ => new(name, new ResumeEvidence.NoNumbers()),
+        };
+
+    private static string? ValidateResumePreview(PreviewResumeRequest request) =>
         request switch
         {
-            { Unused: true } => new ResumeEvidence.NoNumbers(),
-            { Omitted: { } omitted } => new ResumeEvidence.Omitted(omitted.HasSkip ? omitted.Skip : null),
-            _ => new ResumeEvidence.UsedNumbers([.. request.Used?.Numbers ?? []], request.Used is { HasMore: true }),
+            { Used: null, Unused: false, Omitted: null } => MissingEvidence,
+            { EarlierSeries.Count: > SeriesRules.MaxSeriesPerRegister } =>
+                $"Send at most {SeriesRules.MaxSeriesPerRegister:N0} earlier series.",
+
+            // The response lists an empty or overlong number like any other invalid one.
+            { Used.Numbers.Count: > 0 and <= SequenceRules.MaxUsedNumbersPerCommand } => SequenceRules.ValidateName(
+                request.Name
+            ),
+            _ => ToResumeCommand(request.Name, request.Used, request.Omitted).Validate(),
         };
+
+    private static string? ValidateDefinition(PreviewResumeRequest request) =>
+        request.Definition is { } definition
+            ? ValidateCreation(definition) ?? ToCreateCommand(request.Name, definition).Validate()
+            : null;
+
+    private static OperationResult<PreviewResumeResponse> ReadResumePreview(
+        PreviewResumeRequest request,
+        IStateView state
+    )
+    {
+        var command = ToResumeCommand(request.Name, request.Used, request.Omitted);
+        var creation = request.Definition is { } definition ? ToCreateCommand(request.Name, definition) : null;
+        var preview = state.Registers.PreviewResume(command, creation, request.EarlierSeries);
+        return preview.Rejection is { } rejection
+            ? CommandErrors.FromResult(rejection, command)
+            : SequenceMapper.ToPreview(preview, command);
+    }
 
     private static ResumeResponse ToResumeResponse(CommandResult result) =>
         new() { Changed = result.GetPayload<ResumeOutcome>().HasChanged };

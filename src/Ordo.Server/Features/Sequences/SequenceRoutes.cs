@@ -20,6 +20,7 @@ internal static class SequenceRoutes
             Route(Post, "/v1/sequences/{name}/advance", SequenceOperations.Advance),
             Route(Get, "/v1/sequences/{name}/advance/preview", SequenceOperations.PreviewAdvance),
             Route(Post, "/v1/sequences/{name}/resume", SequenceOperations.Resume),
+            Route(Post, "/v1/sequences/{name}/resume/preview", SequenceOperations.PreviewResume),
             Route(Post, "/v1/cluster/resume-new-names", SequenceOperations.ResumeNewNames),
         ];
 }

@@ -46,6 +46,9 @@ internal sealed class ServerConfiguration
     /// <summary>The members of the cluster.</summary>
     public ClusterFile ClusterFile { get; }
 
+    /// <summary>The value of <c>member</c>, if it is set.</summary>
+    public int? SelectedMemberId => _boundOptions.MemberId == 0 ? null : _boundOptions.MemberId;
+
     /// <summary>The value of <c>etcd:servers</c>.</summary>
     public IReadOnlyList<string> EtcdServers => _boundOptions.EtcdOptions.Servers;
 

@@ -206,6 +206,9 @@ internal sealed record ClusterMemberInfo(
     /// <summary>Why the member is not allowed to join or to vote, or null.</summary>
     public string? Refusal { get; init; }
 
+    /// <inheritdoc cref="PeerLink.AddressConflict"/>
+    public string? AddressConflict { get; init; }
+
     /// <inheritdoc cref="LocalMemberInfo.Problem"/>
     public string? ReportedProblem { get; init; }
 

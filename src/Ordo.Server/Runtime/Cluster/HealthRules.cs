@@ -3,7 +3,7 @@ using Ordo.Protocol.V1;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Defines the health of a cluster. The API, the CLI, the console and the alerts show this result.</summary>
-/// <remarks>A member is <em>working</em> if it has no problem. A learner's problem is only reported.</remarks>
+/// <remarks>A member is <em>working</em> if it has no problem. Most problems of a learner do not count.</remarks>
 internal static class HealthRules
 {
     private const double MiB = 1024 * 1024;
@@ -20,7 +20,9 @@ internal static class HealthRules
             return ClusterHealth.Unavailable;
         }
 
-        var isDegraded = cluster.Members.Any(member => member.ShouldBeVoter && !IsWorking(member));
+        var isDegraded = cluster.Members.Any(member =>
+            member.AddressConflict is not null || (member.ShouldBeVoter && !IsWorking(member))
+        );
         return isDegraded ? ClusterHealth.Degraded : ClusterHealth.Healthy;
     }
 
@@ -44,6 +46,7 @@ internal static class HealthRules
     public static string? FindProblem(ClusterMemberInfo member) =>
         member switch
         {
+            { AddressConflict: { } conflict } => conflict,
             { Refusal: { } refusal } => refusal,
             { Role: MemberRole.Unreachable } => $"Member {member.Id} is unreachable.",
             { Role: MemberRole.Awaited } => $"Member {member.Id} has not rejoined with an empty data directory yet.",

@@ -53,9 +53,11 @@ internal sealed class MemberMetrics : IDisposable
     private readonly Lock _lock = new();
     private readonly Histogram<double> _requestDurationHistogram;
     private readonly Histogram<double> _flushDurationHistogram;
+    private readonly LearnerLag _learnerLag = new();
     private MemberStats? _statistics;
     private volatile LocalMemberInfo? _info;
     private long _backupConfirmedAt;
+    private volatile int _learnerLagSeconds;
     private long _flushCount;
     private long _flushedBytes;
     private long _busyRejectionCount;
@@ -157,7 +159,11 @@ internal sealed class MemberMetrics : IDisposable
     }
 
     /// <summary>Publishes what the member knows about itself and its peers.</summary>
-    internal void SetInfo(LocalMemberInfo info) => _info = info;
+    internal void SetInfo(LocalMemberInfo info, Instant now)
+    {
+        _info = info;
+        _learnerLagSeconds = (int)_learnerLag.Measure(info, now).TotalSeconds;
+    }
 
     internal void RegisterClusterHealth(Func<LocalMemberInfo?, ClusterStatus> createStatus) =>
         AddGauge(
@@ -263,6 +269,12 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.peer.lag",
             "Committed entries that a peer has not applied, according to the last status that the peer sent.",
             MeasurePeerLag
+        );
+        AddGauge(
+            "ordo.learner.lag",
+            "The age in seconds of the last state that all permanent learners confirmed. It is 0 without learners.",
+            _ => _learnerLagSeconds,
+            "s"
         );
     }
 

@@ -228,7 +228,7 @@ internal sealed class MemberEventLoop(
         if (now >= _infoDueAt)
         {
             _infoDueAt = now + InfoInterval;
-            _metrics.SetInfo(member.GetInfo());
+            _metrics.SetInfo(member.GetInfo(), now);
         }
     }
 

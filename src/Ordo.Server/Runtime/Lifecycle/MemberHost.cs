@@ -305,7 +305,7 @@ internal sealed class MemberHost : IAsyncDisposable
     {
         var problem = info is null ? GetNotRunningReason() : info.BackendHealth.Problem;
         var backend = _options.LogBackend;
-        return ClusterStatus.Create(
+        var status = ClusterStatus.Create(
             _lifecycle.Status.Identity.Configuration,
             _options.Members,
             Peers.Links.GetLastReceivedHandshake,
@@ -313,6 +313,13 @@ internal sealed class MemberHost : IAsyncDisposable
             unreachableBefore: Clock.GetInstant() + (-3 * _options.ElectionTimeoutMax),
             new LogBackendStatus(backend.Factory.Name, backend.Endpoints, IsHealthy: problem is null, problem ?? "")
         );
+        var members = status.Members.Select(member =>
+            member with
+            {
+                AddressConflict = Peers.Links.Find(member.Id)?.AddressConflict,
+            }
+        );
+        return status with { Members = [.. members] };
     }
 
     /// <summary>Shuts the member down gracefully. A second call waits for the first.</summary>

@@ -19,6 +19,9 @@ internal interface IPeerHost
 
     Handshake CreateOutgoingHandshake(MemberId peer);
 
+    /// <summary>Returns a rejection if an inbound handshake must have no effect on the member, or null.</summary>
+    HandshakeRejection? FilterInboundHandshake(Handshake handshake) => null;
+
     /// <summary>Validates a peer's handshake and logs a rejection.</summary>
     /// <returns>The reason to close the connection, or null to accept it.</returns>
     string? HandleHandshake(Handshake handshake);

@@ -159,7 +159,12 @@ internal sealed partial class PeerConnectionHandler(
             }
             else
             {
-                rejection = host.HandleHandshake(handshake);
+                var filtered = host.FilterInboundHandshake(handshake);
+                rejection = filtered?.Reason ?? host.HandleHandshake(handshake);
+                if (filtered is { IsTransient: false })
+                {
+                    ReportRejectedConnection(connection, filtered.Reason);
+                }
 
                 // Respond even to a rejected peer, because initializing and joining rely on the exchange of handshakes.
                 HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From));

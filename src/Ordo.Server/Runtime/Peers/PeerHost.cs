@@ -89,6 +89,29 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         return handshake!;
     }
 
+    /// <remarks>
+    /// A restored copy of the cluster may have the same member numbers, addresses and certificates. Only an outbound
+    /// connection shows who really has an address, so joining relies on outbound connections where it can.
+    /// </remarks>
+    public HandshakeRejection? FilterInboundHandshake(Handshake handshake)
+    {
+        var identity = Lifecycle.Status.Identity;
+        var deferred = new HandshakeRejection("This member must reach the peer first.", IsTransient: true);
+        return (identity.Configuration, handshake.SenderConfiguration) switch
+        {
+            ({ } own, { } other) when own.ClusterId != other.ClusterId => new HandshakeRejection(
+                $"The peer belongs to cluster {other.ClusterId}, but this member belongs to cluster {own.ClusterId}."
+            ),
+            (not null, null) when Links.Find(handshake.From.Value)?.HasAddress(handshake.PeerAddress) is true =>
+                deferred,
+            (null, { } offered)
+                when _options.Members.Count > 1
+                    && offered.FindByDirectoryId(identity.DirectoryId) is not null
+                    && offered.ClusterId != identity.AcceptedProposal?.ClusterId => deferred,
+            _ => null,
+        };
+    }
+
     public string? HandleHandshake(Handshake handshake)
     {
         HandshakeResult result = default;

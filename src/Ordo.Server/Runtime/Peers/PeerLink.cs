@@ -36,6 +36,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private readonly Task _dialLoopTask;
     private volatile FrameSender? _frameSender;
     private int _endpointIndex;
+    private int _conflictEndpointIndex;
     private bool _tryPlaintextNext; // Disables TLS for one attempt only, as the peer may enable TLS later.
     private string? _lastError;
     private long _disconnectedAt;
@@ -64,7 +65,13 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// <summary>Whether the latest connection was opened without TLS.</summary>
     public bool IsPlaintext { get; private set; }
 
+    /// <summary>Describes another cluster that answers at one of the peer's addresses, or is null.</summary>
+    public string? AddressConflict { get; private set; }
+
     private DnsEndPoint CurrentEndpoint => CandidateEndpoints[_endpointIndex % CandidateEndpoints.Count];
+
+    public bool HasAddress(string address) =>
+        MemberAddress.TryParse(address) is { } endpoint && CandidateEndpoints.Contains(endpoint);
 
     public void Enqueue(PeerMessage message) => _frameSender?.Enqueue(message);
 
@@ -133,6 +140,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
             if (_tryPlaintextNext)
             {
                 continue; // The peer has no certificate, so the next attempt, without TLS, starts at once.
+            }
+
+            if (_endpointIndex - _conflictEndpointIndex >= CandidateEndpoints.Count)
+            {
+                AddressConflict = null; // The address was tried again, and no other cluster answered.
             }
 
             _endpointIndex++;
@@ -221,7 +233,21 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private async Task<bool> TryHandshakeAsync(Stream stream, CancellationToken stop)
     {
-        var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.CreateOutgoingHandshake(_peerId), stop);
+        var request = _host.CreateOutgoingHandshake(_peerId);
+        var (handshake, error) = await ExchangeHandshakesAsync(stream, request, stop);
+        if (
+            request.SenderConfiguration is { } own
+            && handshake?.SenderConfiguration is { } other
+            && own.ClusterId != other.ClusterId
+        )
+        {
+            _conflictEndpointIndex = _endpointIndex;
+            AddressConflict =
+                $"Another cluster, {other.ClusterId}, answers at {MemberAddress.Format(CurrentEndpoint)}, the address "
+                + $"of member {_peerId.Value}. Two clusters can issue the same numbers. Stop the members of the wrong "
+                + "cluster and move their data directories away, or correct the address.";
+        }
+
         error ??= handshake!.From.Value == _peerId.Value ? null : $"that address belongs to member {handshake.From}.";
         if (error is not null)
         {
@@ -295,6 +321,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             LogConnected(_peerId.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
 
+        AddressConflict = null;
         _lastError = null;
         _hasWarnedUnreachable = false;
     }

@@ -27,6 +27,9 @@ internal sealed class PeerLinks(
 
     public int Count => _links.Count;
 
+    public PeerLink? Find(int member) =>
+        Volatile.Read(ref _links).FirstOrDefault(link => link.Key.Value == member).Value;
+
     /// <summary>Returns the last handshake of a member, or null if none was received.</summary>
     public Handshake? GetLastReceivedHandshake(int member)
     {

@@ -51,12 +51,19 @@ internal sealed class BackupSource(SnapshotStore snapshots, MemberInbox inbox)
 
     /// <summary>Writes the latest snapshot, whose files are kept until this method returns.</summary>
     /// <exception cref="InvalidDataException">A file is damaged. The member repairs it if it needs it.</exception>
-    public void Write(Guid clusterId, Action<ReadOnlyMemory<byte>> sink)
+    public void Write(
+        Guid clusterId,
+        int member,
+        DateTimeOffset now,
+        HashSet<string> omittedFiles,
+        Action<ReadOnlyMemory<byte>> sink
+    )
     {
         using var hold = snapshots.TryHoldLatest() ?? throw new InvalidOperationException("There is no snapshot.");
         try
         {
-            foreach (var chunk in BackupFile.Encode(clusterId, snapshots, hold.Manifest))
+            var manifest = new BackupManifest(clusterId, member, hold.Manifest);
+            foreach (var chunk in BackupArchive.Encode(manifest, snapshots, now, omittedFiles))
             {
                 sink(chunk);
             }

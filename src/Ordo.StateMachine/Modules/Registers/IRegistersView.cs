@@ -26,6 +26,11 @@ public interface IRegistersView
     /// </summary>
     CommandResult Preview(string name, DateOnly date, string series);
 
+    /// <summary>Returns what a resume would do now, with or without a register. Quotas are not checked.</summary>
+    /// <param name="creation">A valid command that would first create the sequence if it is missing, or null.</param>
+    /// <param name="earlierSeries">The series that earlier batches of numbers would have added.</param>
+    ResumePreview PreviewResume(ResumeSequenceCommand command, Command? creation, IEnumerable<string> earlierSeries);
+
     /// <summary>
     /// Reads one page of the register entries that match a query. Every page shows the register as it was when the
     /// first page was read.

@@ -27,6 +27,12 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
         return table.AddRanges(register, numbers, kind, reason, isAdvance: false, context);
     }
 
+    public void PreviewUsedNumbers(
+        IReadOnlyList<string> numbers,
+        IEnumerable<string> earlierSeries,
+        ResumePreview preview
+    ) => table.PreviewUsedNumbers(register, numbers, earlierSeries, preview);
+
     public bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info) =>
         RegisterTable.TryGetIdempotencyKeyInfo(register, key, out info);
 

@@ -60,7 +60,7 @@ internal sealed partial class RegisterTable
             return false;
         }
 
-        _lastLoadedRegister = AddRegister(sequence, row);
+        _lastLoadedRegister = AddRegister(sequence, row, services.Tracker);
         return true;
     }
 

@@ -9,6 +9,51 @@ namespace Ordo.StateMachine;
 // 43. A closed period is raised too, because it can be reopened. A rejected command changes nothing.
 internal sealed partial class RegisterTable
 {
+    public ResumePreview PreviewResume(
+        ResumeSequenceCommand command,
+        Command? creation,
+        IEnumerable<string> earlierSeries
+    )
+    {
+        var sequence = _sequences.Find(command.Name);
+        CommandResult? rejection = null;
+        if (sequence is null && creation is CreateSequenceCommand plain)
+        {
+            rejection = _sequences.CheckTombstone(command.Name, plain.StartId);
+            sequence = _sequences.Draft(new RecordTracker(), command.Name, plain.StartId, plain.Step);
+        }
+        else if (sequence is null && creation is CreateRegisterCommand formatted)
+        {
+            var scratch = new RecordTracker();
+            rejection = CheckTombstone(formatted);
+            sequence = _sequences.Draft(scratch, command.Name, formatted.StartId, step: 1);
+            DefineRegister(sequence, formatted, scratch, position: 0, owner: 0);
+        }
+
+        return sequence is null || rejection is not null
+            ? new ResumePreview(rejection ?? _sequences.DescribeMissing(command.Name))
+            : _sequences.PreviewResume(sequence, command.Evidence, earlierSeries);
+    }
+
+    internal void PreviewUsedNumbers(
+        Register register,
+        IReadOnlyList<string> numbers,
+        IEnumerable<string> earlierSeries,
+        ResumePreview preview
+    )
+    {
+        var highest = FindHighestNumbers(register, numbers, earlierSeries, isAdvance: false, preview.RejectedNumbers);
+        foreach (var (key, (number, text)) in highest)
+        {
+            var row = register.GetOrDraftPeriod(key, owner: 0);
+            var period = register.Row.PeriodRule.GetPeriodName(key.StartDate);
+            var last = row.HasIssuedNumbers
+                ? register.GetNumberTemplate(row.LastNumberDate, key.Series).Format(row.LastIssuedId)
+                : null;
+            preview.Counters.Add(new(period, key.Series, text, number.Id, last, number.Id - row.LastIssuedId));
+        }
+    }
+
     internal CommandResult PreviewAdvance(Register register, string text)
     {
         if (ParseEndOfRange(register, text, isAdvance: true, out var number) is { } invalid)
@@ -33,33 +78,24 @@ internal sealed partial class RegisterTable
         CommandContext context
     )
     {
-        // The order decides which index each new series gets, so it must be the same on all members.
-        var raises = new SortedDictionary<PeriodKey, ParsedNumber>();
-        foreach (var text in numbers)
+        List<NumberRejection> rejections = [];
+        var raises = FindHighestNumbers(register, numbers, earlierSeries: [], isAdvance, rejections)
+            .Where(highest => highest.Value.Number.Id > register.GetLastIssuedId(highest.Key))
+            .ToList();
+        if (rejections is [var first, ..])
         {
-            if (ParseEndOfRange(register, text, isAdvance, out var number) is { } invalid)
-            {
-                return invalid;
-            }
-
-            var key = register.GetPeriodKey(number.Date, number.Series);
-            var lastId = register.GetLastIssuedId(key);
-            if (number.Id > (raises.TryGetValue(key, out var highest) ? highest.Id : lastId))
-            {
-                raises[key] = number;
-            }
+            return first.Result;
         }
 
         // A range is stored twice. See Register.AddEntry.
         var usage = RegisterFootprint.ForRecord(context, reason).Times(2 * raises.Count);
-        usage = raises.Keys.Aggregate(usage, static (sum, key) => sum.Plus(RegisterFootprint.ForCounterChange(key)));
-        string[] series = [.. raises.Keys.Select(static key => key.Series)];
-        if ((register.Series.Check(series) ?? CheckQuota(usage, context)) is { } rejection)
+        usage = raises.Aggregate(usage, static (sum, raise) => sum.Plus(RegisterFootprint.ForCounterChange(raise.Key)));
+        if (CheckQuota(usage, context) is { } rejection)
         {
             return rejection;
         }
 
-        foreach (var (key, number) in raises)
+        foreach (var (key, (number, _)) in raises)
         {
             register.AddRange(key, number, kind, reason, context, _scratch);
         }
@@ -67,11 +103,46 @@ internal sealed partial class RegisterTable
         return CommandResult.Ok(new ResumeOutcome(HasChanged: raises.Count > 0));
     }
 
+    /// <summary>Returns the highest valid number of each counter, and lists the invalid numbers.</summary>
+    private SortedDictionary<PeriodKey, (ParsedNumber Number, string Text)> FindHighestNumbers(
+        Register register,
+        IReadOnlyList<string> numbers,
+        IEnumerable<string> earlierSeries,
+        bool isAdvance,
+        List<NumberRejection> rejections
+    )
+    {
+        var newSeries = earlierSeries
+            .Where(series => !register.Series.Contains(series))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+        // The order decides which index each new series gets, so it must be the same on all members.
+        var highest = new SortedDictionary<PeriodKey, (ParsedNumber Number, string Text)>();
+        foreach (var (index, text) in numbers.Index())
+        {
+            var rejection = ParseEndOfRange(register, text, isAdvance, out var number)
+                ?? register.Series.Check(number.Series, newSeries);
+            if (rejection is not null)
+            {
+                rejections.Add(new NumberRejection(index, rejection.Value));
+                continue;
+            }
+
+            var key = register.GetPeriodKey(number.Date, number.Series);
+            if (!highest.TryGetValue(key, out var other) || number.Id > other.Number.Id)
+            {
+                highest[key] = (number, text);
+            }
+        }
+
+        return highest;
+    }
+
     /// <summary>Returns a rejection unless a range may end at the number with this text.</summary>
     private CommandResult? ParseEndOfRange(Register register, string text, bool isAdvance, out ParsedNumber number)
     {
         services.Work.CountRecords(register.FormatRows.Count);
-        var parsed = register.ParseNumber(text);
+        var parsed = text.Length > SequenceRules.MaxNumberLength ? null : register.ParseNumber(text);
         number = parsed.GetValueOrDefault();
         return parsed switch
         {

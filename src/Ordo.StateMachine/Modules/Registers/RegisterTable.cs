@@ -167,9 +167,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
-    private Register AddRegister(Sequence sequence, RegisterRow row)
+    private Register AddRegister(Sequence sequence, RegisterRow row, RecordTracker tracker)
     {
-        var register = new Register(services.Tracker, services.History, row, sequence.Row);
+        var register = new Register(tracker, services.History, row, sequence.Row);
         sequence.Numbering = new RegisterNumbering(this, register);
         return register;
     }
@@ -220,7 +220,6 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     private CommandResult CreateRegister(CreateRegisterCommand create, CommandContext context)
     {
-        var rule = create.PeriodRule;
         if (_sequences.Find(create.RegisterName) is { } sequence)
         {
             return FindMismatch(sequence, create)?.ToResult()
@@ -230,8 +229,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         var usage = RegisterFootprint
             .PerRegister.Plus(RegisterFootprint.ForNumberFormat(create.FormatPattern.Length))
             .Plus(RegisterFootprint.PerNewPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
-        var lowestStartId = (create.StartIdsByPeriodName ?? NoPeriodStartIds).Values.Append(create.StartId).Min();
-        var rejection = _sequences.CheckTombstone(create.RegisterName, lowestStartId)
+        var rejection = CheckTombstone(create)
             ?? _sequences.CheckQuota(create.RegisterName.Length, context)
             ?? CheckQuota(usage, context);
         if (rejection is not null)
@@ -241,13 +239,28 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
         var retentionMs = create.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
         var added = _sequences.Create(create.RegisterName, create.StartId, step: 1, retentionMs, context);
-        var newRegister = AddRegister(
-            added,
-            new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength, context.LogPosition)
-        );
-        newRegister.SetFormatFromPeriod(
-            new NumberFormatRow(EffectiveFromDate: default, create.FormatPattern, context.OwnerUserId)
-        );
+        DefineRegister(added, create, services.Tracker, context.LogPosition, context.OwnerUserId);
+        return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
+    }
+
+    private CommandResult? CheckTombstone(CreateRegisterCommand create)
+    {
+        var lowestStartId = (create.StartIdsByPeriodName ?? NoPeriodStartIds).Values.Append(create.StartId).Min();
+        return _sequences.CheckTombstone(create.RegisterName, lowestStartId);
+    }
+
+    private void DefineRegister(
+        Sequence sequence,
+        CreateRegisterCommand create,
+        RecordTracker tracker,
+        ulong position,
+        ulong owner
+    )
+    {
+        var rule = create.PeriodRule;
+        var row = new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength, position);
+        var register = AddRegister(sequence, row, tracker);
+        register.SetFormatFromPeriod(new NumberFormatRow(EffectiveFromDate: default, create.FormatPattern, owner));
         foreach (var (name, start) in create.StartIdsByPeriodName ?? NoPeriodStartIds)
         {
             if (!rule.TryParsePeriodName(name, out var periodStart))
@@ -255,10 +268,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
                 throw new UnreachableException($"The invalid period '{name}' has passed validation.");
             }
 
-            newRegister.SetPeriod(new PeriodRow(new PeriodKey(periodStart, Series: ""), start, context.OwnerUserId));
+            register.SetPeriod(new PeriodRow(new PeriodKey(periodStart, Series: ""), start, owner));
         }
-
-        return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
     }
 
     private CommandResult VoidNumber(Register register, VoidNumberCommand command, CommandContext context)

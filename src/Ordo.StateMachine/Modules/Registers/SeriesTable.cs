@@ -31,34 +31,30 @@ internal sealed class SeriesTable(RecordTracker tracker)
     /// <summary>Returns whether a series is empty or known.</summary>
     public bool Contains(string series) => GetName(FindIndex(series)) == series;
 
-    /// <summary>Returns a rejection unless all the given series can be used together with the existing ones.</summary>
-    public CommandResult? Check(params ReadOnlySpan<string> requested)
+    /// <summary>Returns a rejection unless a series can be used together with the existing ones.</summary>
+    /// <param name="added">The other new series of the request, ignoring case. An accepted new one joins them.</param>
+    public CommandResult? Check(string series, HashSet<string>? added = null)
     {
-        HashSet<string>? added = null;
-        foreach (var series in requested)
+        if (series.Length == 0)
         {
-            if (series.Length == 0)
-            {
-                continue;
-            }
-
-            var existing = FindIndex(series) is > 0 and var index ? GetName(index) : null;
-            if (existing is null)
-            {
-                added ??= new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-                added.TryGetValue(series, out existing);
-                added.Add(series);
-            }
-
-            if (existing is not null && existing != series)
-            {
-                return CommandResult.FromStatus(CommandStatus.SeriesConflict, new ConflictingSeries(series, existing));
-            }
+            return null;
         }
 
-        return Count + added?.Count > SeriesRules.MaxSeriesPerRegister
-            ? CommandResult.FromStatus(CommandStatus.SeriesLimitExceeded)
-            : null;
+        var existing = FindIndex(series) is > 0 and var index ? GetName(index) : null;
+        if (existing is not null || (added is not null && added.TryGetValue(series, out existing)))
+        {
+            return existing == series
+                ? null
+                : CommandResult.FromStatus(CommandStatus.SeriesConflict, new ConflictingSeries(series, existing));
+        }
+
+        if (Count + (added?.Count ?? 0) >= SeriesRules.MaxSeriesPerRegister)
+        {
+            return CommandResult.FromStatus(CommandStatus.SeriesLimitExceeded);
+        }
+
+        added?.Add(series);
+        return null;
     }
 
     /// <summary>Adds a series unless it is empty or known. It must have passed <see cref="Check"/>.</summary>

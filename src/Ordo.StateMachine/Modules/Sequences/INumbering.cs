@@ -23,6 +23,9 @@ internal interface INumbering
     /// <param name="backupTimeMs">The time of the restored backup, or null if the sequence is not suspended.</param>
     CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, long? backupTimeMs, CommandContext context);
 
+    /// <summary>Runs the checks of <see cref="RecordUsedNumbers"/>, and adds the results to a preview.</summary>
+    void PreviewUsedNumbers(IReadOnlyList<string> numbers, IEnumerable<string> earlierSeries, ResumePreview preview);
+
     /// <summary>Finds the numbers of an idempotency key. Returns false if the key is unknown or trimmed.</summary>
     bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info);
 

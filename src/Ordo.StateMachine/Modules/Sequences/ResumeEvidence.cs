@@ -76,6 +76,7 @@ public abstract record ResumeEvidence
     /// <summary>A list of used numbers that is complete for the whole cluster does not mention the sequence.</summary>
     /// <param name="SkipCount">
     /// How many IDs to skip as a margin. A sequence without a format requires it, and one with a format ignores it.
+    /// A sequence that has resumed rejects a larger margin than it has skipped.
     /// </param>
     public sealed record Omitted(long? SkipCount) : ResumeEvidence
     {

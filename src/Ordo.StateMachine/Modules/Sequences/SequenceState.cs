@@ -20,6 +20,9 @@ public readonly record struct SequenceState(
 
     public Suspension Suspension { get; init; }
 
+    /// <summary>How many IDs were skipped when the suspension ended. Null before that, or if there was none.</summary>
+    internal long? ResumeMargin { get; init; }
+
     public bool IsSuspended => Suspension != Suspension.None;
 
     public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
@@ -68,6 +71,7 @@ public readonly record struct SequenceState(
         writer.WriteUInt64((ulong)IdempotencyKeyRetentionMs);
         writer.WriteVarUInt64(OwnerUserId);
         writer.WriteByte((byte)Suspension);
+        writer.WriteVarInt64(ResumeMargin ?? -1);
     }
 
     internal static SequenceState Read(ref ByteReader reader)
@@ -83,6 +87,7 @@ public readonly record struct SequenceState(
         {
             OwnerUserId = reader.ReadVarUInt64(),
             Suspension = (Suspension)reader.ReadByte(),
+            ResumeMargin = reader.ReadVarInt64() is not -1 and var margin ? margin : null,
         };
         if (!ResourceNameRules.IsValid(name) || !row.IsValid)
         {
@@ -100,6 +105,7 @@ public readonly record struct SequenceState(
         )
             is null
         && Enum.IsDefined(Suspension)
+        && ResumeMargin is null or >= 0
         && LastId >= StartId - Step
         && (ulong)(LastId - (StartId - Step)) % (ulong)Step == 0;
 }

@@ -24,7 +24,7 @@ internal sealed partial class SequenceTable
     {
         foreach (var sequence in _byName.Values)
         {
-            SetSuspension(sequence, Suspend(sequence.Row.IsSuspended));
+            SetSuspension(sequence, Suspend(sequence.Row.IsSuspended), margin: null);
         }
 
         // A deleted sequence may have been continued after the backup, so its next ID is no longer known.
@@ -71,6 +71,38 @@ internal sealed partial class SequenceTable
             );
     }
 
+    /// <summary>Returns a sequence as it would be created now. It does not belong to the state.</summary>
+    internal Sequence Draft(RecordTracker scratch, string name, long start, long step)
+    {
+        var row = SequenceState.Create(name, start, step, IdempotencyKeyRules.DefaultRetentionMs);
+        return new Sequence(scratch, row with { Suspension = InitialSuspension });
+    }
+
+    /// <summary>Runs the checks of <see cref="Resume"/>, and changes nothing.</summary>
+    internal ResumePreview PreviewResume(Sequence sequence, ResumeEvidence evidence, IEnumerable<string> earlierSeries)
+    {
+        var row = sequence.Row;
+        var wasRestored = row.IsSuspended || row.ResumeMargin is not null;
+        if (evidence is not ResumeEvidence.UsedNumbers used)
+        {
+            return new ResumePreview(CheckStatement(sequence, evidence, out _), wasRestored);
+        }
+
+        var preview = new ResumePreview(WasRestored: wasRestored);
+        if (sequence.Numbering is { } numbering)
+        {
+            numbering.PreviewUsedNumbers(used.Numbers, earlierSeries, preview);
+        }
+        else if (FindHighestId(row, used.Numbers, preview.RejectedNumbers) is { } id)
+        {
+            var last = sequence.HasIssuedNumbers ? $"{row.LastId}" : null;
+            var ahead = long.CreateSaturating(((Int128)id - row.LastId) / row.Step);
+            preview.Counters.Add(new UsedCounter(Period: "", Series: "", $"{id}", id, last, ahead));
+        }
+
+        return preview;
+    }
+
     private CommandResult Advance(AdvanceSequenceCommand command, CommandContext context)
     {
         var preview = PreviewAdvance(command.Name, command.AfterNumber);
@@ -98,12 +130,7 @@ internal sealed partial class SequenceTable
             ResumeEvidence.UsedNumbers used => sequence.Numbering is { } numbering
                 ? numbering.RecordUsedNumbers(used.Numbers, sequence.Row.IsSuspended ? BackupTimeMs : null, context)
                 : RecordUsedIds(sequence, used.Numbers),
-            _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
-            ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
-                ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed)
-                : ResumeOutcome.Unchanged,
-            ResumeEvidence.Omitted omitted => AcceptOmission(sequence, omitted.SkipCount),
-            _ => throw new UnreachableException(),
+            _ => CheckStatement(sequence, command.Evidence, out var raised) ?? Raise(sequence, raised),
         };
         var hasMore = command.Evidence is ResumeEvidence.UsedNumbers { HasMore: true };
         if (result.Status != CommandStatus.Ok || hasMore || !sequence.Row.IsSuspended)
@@ -111,7 +138,7 @@ internal sealed partial class SequenceTable
             return result;
         }
 
-        SetSuspension(sequence, Suspension.None);
+        SetSuspension(sequence, Suspension.None, (command.Evidence as ResumeEvidence.Omitted)?.SkipCount ?? 0);
         return ResumeOutcome.Changed;
     }
 
@@ -127,16 +154,30 @@ internal sealed partial class SequenceTable
         return CommandResult.Ok(outcome);
     }
 
-    private static CommandResult AcceptOmission(Sequence sequence, long? skipCount)
+    /// <summary>Computes the row after evidence without numbers, or returns a rejection.</summary>
+    private static CommandResult? CheckStatement(Sequence sequence, ResumeEvidence evidence, out SequenceState raised)
     {
-        if (sequence.Row.Suspension == Suspension.MustBeNamed)
+        var row = sequence.Row;
+        raised = row;
+        if (evidence is not ResumeEvidence.Omitted(var skipCount))
+        {
+            var isWrong = row.IsSuspended && sequence.HasIssuedNumbers;
+            return isWrong ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed) : null;
+        }
+
+        if (row.Suspension == Suspension.MustBeNamed)
         {
             return CommandResult.FromStatus(CommandStatus.SequenceMustBeNamed);
         }
 
         if (sequence.Numbering is not null)
         {
-            return ResumeOutcome.Unchanged; // A margin would be a gap in the document numbers.
+            return null; // A margin would be a gap in the document numbers.
+        }
+
+        if (!row.IsSuspended)
+        {
+            return skipCount > row.ResumeMargin ? CommandResult.FromStatus(CommandStatus.SkipTooLate) : null;
         }
 
         if (skipCount is null)
@@ -144,8 +185,8 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SkipRequired);
         }
 
-        return sequence.Row.TrySkipIds(skipCount.Value, out var raised)
-            ? Raise(sequence, raised)
+        return row.TrySkipIds(skipCount.Value, out raised)
+            ? null
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 
@@ -155,22 +196,35 @@ internal sealed partial class SequenceTable
     /// <summary>Computes the row that continues after the highest of some IDs, or returns a rejection.</summary>
     private CommandResult? SkipPastIds(in SequenceState row, IReadOnlyList<string> numbers, out SequenceState raised)
     {
-        raised = row;
-        services.Work.CountScan(numbers.Count);
-        var highestId = 0L;
-        foreach (var number in numbers)
-        {
-            if (SequenceRules.ParseId(number) is not { } id)
-            {
-                return CommandResult.FromStatus(CommandStatus.InvalidNumber, new UnrecognizedNumber(number, ""));
-            }
+        List<NumberRejection> rejections = [];
+        row.TrySkipPastId(FindHighestId(row, numbers, rejections) ?? row.LastId, out raised);
+        return rejections is [var first, ..] ? first.Result : null;
+    }
 
-            highestId = Math.Max(highestId, id);
+    /// <summary>Returns the highest ID after which the sequence can continue, and lists the invalid numbers.</summary>
+    private long? FindHighestId(in SequenceState row, IReadOnlyList<string> numbers, List<NumberRejection> rejections)
+    {
+        services.Work.CountScan(numbers.Count);
+        long? highestId = null;
+        for (var index = 0; index < numbers.Count; index++)
+        {
+            var text = numbers[index];
+            if (text.Length > SequenceRules.MaxNumberLength || SequenceRules.ParseId(text) is not { } id)
+            {
+                var number = new UnrecognizedNumber(text, Format: "");
+                rejections.Add(new(index, CommandResult.FromStatus(CommandStatus.InvalidNumber, number)));
+            }
+            else if (!row.TrySkipPastId(id, out _))
+            {
+                rejections.Add(new(index, CommandResult.FromStatus(CommandStatus.SequenceExhausted)));
+            }
+            else
+            {
+                highestId = Math.Max(highestId ?? id, id);
+            }
         }
 
-        return row.TrySkipPastId(highestId, out raised)
-            ? null
-            : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+        return highestId;
     }
 
     private static CommandResult Raise(Sequence sequence, in SequenceState raised)
@@ -184,10 +238,10 @@ internal sealed partial class SequenceTable
         return ResumeOutcome.Changed;
     }
 
-    private void SetSuspension(Sequence sequence, Suspension suspension)
+    private void SetSuspension(Sequence sequence, Suspension suspension, long? margin)
     {
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
-        sequence.Update(sequence.Row with { Suspension = suspension });
+        sequence.Update(sequence.Row with { Suspension = suspension, ResumeMargin = margin });
         SuspendedCount += sequence.Row.IsSuspended ? 1 : 0;
     }
 }

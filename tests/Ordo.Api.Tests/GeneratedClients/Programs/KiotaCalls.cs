@@ -64,6 +64,8 @@ async Task CallSequencesAsync()
     Assert.False((await ids.Advance.PostAsync(new() { AfterId = keyed.Last })).Changed);
     var skip = await ids.Advance.Preview.GetAsync(request => request.QueryParameters.AfterId = keyed.Last + 5);
     Assert.Equal(5, skip.SkippedCount);
+    var resume = await ids.Resume.Preview.PostAsync(new() { Used = new() { Numbers = [$"{keyed.Last + 5}", "x"] } });
+    Assert.Equal(5, Assert.Single(resume.Counters).Ahead);
     await ids.Resume.PostAsync(new() { Used = new() { Numbers = [$"{keyed.Last}"] } });
     await api.Cluster.ResumeNewNames.PostAsync(new() { AllSequencesCreated = true });
 

@@ -28,7 +28,7 @@ async Task CallClusterAsync()
     Assert.Contains((await api.GetQuotasAsync(ReadLevel.Local)).Quotas, quota => quota.Resource == QuotaKind.Sequences);
     var settings = await api.GetSettingsAsync();
     await api.UpdateSettingsAsync(null, null, null, new() { AutoCreateSequences = settings.AutoCreateSequences });
-    Assert.NotEmpty(Read(await api.BackupAsync(null)));
+    Assert.NotEmpty(Read(await api.BackupAsync(null, null)));
     await api.ConfirmBackupAsync();
 
     await AssertRejectedAsync("already-initialized", api.InitializeClusterAsync(new()));
@@ -55,6 +55,8 @@ async Task CallSequencesAsync()
         (await api.AdvanceSequenceAsync("ids", null, null, null, null, new() { AfterId = keyed.Last })).Changed
     );
     Assert.Equal(5, (await api.PreviewAdvanceAsync("ids", null, afterId: keyed.Last + 5, null)).SkippedCount);
+    var resume = await api.PreviewResumeAsync("ids", new() { Used = new() { Numbers = [$"{keyed.Last + 5}", "x"] } });
+    Assert.Equal(5, Assert.Single(resume.Counters).Ahead);
     await api.ResumeSequenceAsync(
         "ids",
         null,

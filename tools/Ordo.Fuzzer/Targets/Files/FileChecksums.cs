@@ -39,18 +39,8 @@ internal static class FileChecksums
         }
     }
 
-    public static void RepairBackupHeader(Span<byte> file)
-    {
-        const int HeaderBytesWithoutManifest = 32;
-        if (file.Length >= HeaderBytesWithoutManifest)
-        {
-            long manifestBytes = BinaryPrimitives.ReadUInt32LittleEndian(file[24..]);
-            RepairTrailer(file[..(int)Math.Min(HeaderBytesWithoutManifest + manifestBytes, file.Length)]);
-        }
-    }
-
     /// <summary>Repairs a checksum that follows the bytes that it covers.</summary>
-    private static void RepairTrailer(Span<byte> bytes, uint seed = 0)
+    public static void RepairTrailer(Span<byte> bytes, uint seed = 0)
     {
         if (bytes.Length >= sizeof(uint))
         {

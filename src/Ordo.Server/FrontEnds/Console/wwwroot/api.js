@@ -71,6 +71,12 @@ export const withTimeout = (signal, ms = readTimeoutMs) => AbortSignal.any([sign
 export const get = async (path, query, signal) =>
   readJson(await request('GET', path, { query, signal: withTimeout(signal) }));
 
+/** Sends a request that has a JSON body but changes nothing. */
+export async function post(path, json, signal) {
+  const content = { body: JSON.stringify(json), headers: { 'Content-Type': 'application/json' } };
+  return readJson(await request('POST', path, { ...content, signal: withTimeout(signal) }));
+}
+
 /** Reads the pages of the list in `field`, up to `maxCount` items. A page can be empty even if more follow. */
 export async function getList(path, field, query, maxCount, signal) {
   const items = [];

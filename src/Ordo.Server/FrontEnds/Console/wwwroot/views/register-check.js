@@ -1,89 +1,69 @@
-// Compares a register with the numbers on the user's documents. The file is read in the browser and is not sent.
-import { get } from '../api.js';
+// Compares a register with the numbers in use. The member parses the file, with the reader of `ordo seq check`.
+import { get, post } from '../api.js';
 import { html, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { plural } from '../format.js';
+import { formatCount, plural } from '../format.js';
 
-/** The number of entries or lines that are processed before the page may handle input again. */
+/** The number of entries that are processed before the page may handle input again. */
 const batchSize = 10_000;
+const maxPartLength = 100_000;
 const maxListedDifferences = 200;
 
 /** The register is read in pages, but the list stays in the browser's memory. */
 const maxListMebibytes = 32;
 
-/** Apart from the ID, the placeholders that are not listed here have two digits. */
-const placeholderPatterns = {
-  '{series}': '[\\w.-]+',
-  '{yyyy}': '\\d{4}',
-  '{end:yyyy}': '\\d{4}',
-  '{q}': '\\d',
-  '{luhn}': '\\d',
-};
-
 export function checkRegister(sequencePath, filter) {
   const periods = filter.period ?? 'all periods';
   const scope = filter.series ? `series ${filter.series} in ${periods}` : periods;
-  const hint = 'One number per line, or a CSV file with the numbers in the first column.';
+  const hint =
+    'One number per line, rows of sequence,number, or CSV whose header names the column number. ' +
+    'The whole file is sent to the member, which does not store it.';
   openDialog({
-    title: 'Check against a list',
-    description: `Checks that each issued or restored number of ${scope} is on exactly one of your documents.`,
-    fields: { file: { label: 'The numbers on your documents', type: 'file', required: true, hint } },
+    title: 'Check numbers in use',
+    description: `Checks that each issued or restored number of ${scope} is in use exactly once.`,
+    fields: { file: { label: 'The numbers in use', type: 'file', required: true, hint } },
     submitText: 'Check',
     isCancelable: true,
     run: async ({ file }, task) => {
       if (file.size > maxListMebibytes * 2 ** 20) {
         throw new Error(`The console checks files of up to ${maxListMebibytes} MiB. Use 'ordo seq check' instead.`);
       }
-      const { register } = await get(sequencePath, {}, task.signal);
-      const patterns = register?.formats.map(entry => entry.format) ?? [];
-      const counts = await countNumbers(await file.text(), patterns);
-      return report(await compare(counts, `${sequencePath}/register`, filter, task));
+      const { counts, notes } = await readNumbers(await decode(file), `${sequencePath}/register/parse`, task);
+      return report(await compare(counts, `${sequencePath}/register`, filter, task), notes);
     },
   });
 }
 
-/** Returns a regular expression for the texts that look like a number in one of the formats. */
-function describeNumbers(formats) {
-  const describePart = part => {
-    if (!part.startsWith('{')) {
-      return part.replace(/[\\^$.*+?()[\]|]/g, '\\$&');
-    }
-    return part.startsWith('{id') ? '\\d+' : (placeholderPatterns[part] ?? '\\d{2}');
-  };
-  // Try the formats with the most separators first, so that no number is cut short.
-  return formats
-    .toSorted((a, b) => b.split(/[,;]/).length - a.split(/[,;]/).length)
-    .map(format => format.replace(/\{[^}]*\}|[^{]+/g, describePart))
-    .join('|');
+async function decode(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encodingsByMark = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
+  return new TextDecoder(encodingsByMark[bytes.subarray(0, 2).join()] ?? 'utf-8').decode(bytes);
 }
 
-/** Undoes the apostrophes that Ordo's own export puts before text that a spreadsheet would read as a formula. */
-const unescapeFormulas = text => text.replace(/(^|[,;])'(?=[\s"]*[=+\-@'])/g, '$1');
-
-/**
- * Returns how often each value occurs in the first column. A value without a digit is a header. The rules are those of
- * `ordo seq check`, so a number in one of the formats needs no quotes even if it contains a separator.
- */
-async function countNumbers(text, formats) {
-  const [number, quotedText, plainText] = [describeNumbers(formats), '(?:[^"]|"")*', '[^,;\\t\\r\\n]*'];
-  const firstColumn = `[ \\uFEFF]*(?:(${number}) *|"(${quotedText})" *|(${plainText}))`;
-  const otherColumns = `((?:[,;\\t](?: *"${quotedText}" *|${plainText}))*)`;
-  const row = new RegExp(`${firstColumn}${otherColumns}(?:[\\r\\n]+|$)`, 'g');
-  const wholeNumber = new RegExp(`^(?:${number})$`);
+/** Returns how often each number occurs, and notes on the skipped rows. */
+async function readNumbers(file, path, { signal, showProgress }) {
   const counts = new Map();
-  let rowCount = 0;
-  for (const [line, bare, quoted, plain, rest] of text.matchAll(row)) {
-    const mayBeCut = plain && rest && formats.some(format => format.includes(rest[0]));
-    const cell = (mayBeCut ? line : (bare ?? plain ?? quoted.replaceAll('""', '"'))).trim();
-    if (/\d/.test(cell)) {
-      const value = wholeNumber.test(cell) ? cell : unescapeFormulas(cell);
-      counts.set(value, (counts.get(value) ?? 0) + 1);
-    }
-    if (++rowCount % batchSize === 0) {
-      await new Promise(resolve => setTimeout(resolve));
-    }
+  let [position, lineOffset, emptyRows, otherRows, part] = [0, 0, 0, 0, {}];
+  while (position < file.length) {
+    // A part without a line break is the last line, or a line that the member rejects as too long.
+    const next = file.slice(position, position + maxPartLength);
+    const text = next.slice(0, next.lastIndexOf('\n') + 1) || next;
+    part = await post(path, { text, lineOffset, firstRow: part.firstRow }, signal);
+    part.numbers.forEach(number => counts.set(number, (counts.get(number) ?? 0) + 1));
+    emptyRows += part.emptyRowCount;
+    otherRows += part.otherSequenceRowCount;
+    position += text.length;
+    lineOffset += text.split('\n').length - 1;
+    showProgress(`Read ${plural(lineOffset, 'row')}`);
   }
-  return counts;
+  const notes = [
+    part.headerSkipped && `Skipped the header '${part.firstRow}'.`,
+    emptyRows && `Rows without a number: ${formatCount(emptyRows)}.`,
+    otherRows && `Rows of other sequences: ${formatCount(otherRows)}.`,
+    otherRows && !counts.size && "If the rows are not sequence,number, add a header that names the column 'number'.",
+    file && !file.endsWith('\n') && 'The file does not end with a line break. Check that it was not cut off.',
+  ];
+  return { counts, notes: notes.filter(Boolean).join(' ') };
 }
 
 async function compare(unmatched, path, { period, series }, { signal, showProgress }) {
@@ -118,7 +98,7 @@ async function compare(unmatched, path, { period, series }, { signal, showProgre
       record(number, isSelected(entry) && findProblem(entry, documentCount));
       showProgress(`Looked up ${number}`);
     } else {
-      record(number, 'In your list, but never issued or already trimmed');
+      record(number, 'in use, but not in the register');
     }
   }
   return result;
@@ -138,15 +118,15 @@ export async function findEntry(path, number, signal) {
 
 function findProblem({ kind, voidReason }, documentCount) {
   if (voidReason) {
-    return documentCount > 0 && `In your list, but void: ${voidReason}`;
+    return documentCount > 0 && `in use, but void: ${voidReason}`;
   }
   if (documentCount === 0 && kind !== 'skipped') {
-    return 'Issued, but missing from your list';
+    return 'issued, but not in use';
   }
-  return documentCount > 1 && `In your list ${documentCount} times`;
+  return documentCount > 1 && `in use ${documentCount} times`;
 }
 
-function report({ checked, differenceCount, differences }) {
+function report({ checked, differenceCount, differences }, notes) {
   const columns = [
     ['Number', row => html`<code>${row.number}</code>`],
     ['Difference', row => row.problem],
@@ -156,6 +136,7 @@ function report({ checked, differenceCount, differences }) {
     <p class="alert ${differenceCount === 0 ? 'good' : 'warning'}">
       Checked ${plural(checked, 'number')} and found ${plural(differenceCount, 'difference')}.
     </p>
+    <p>${notes} The numbers of trimmed periods count as not in the register.</p>
     ${isTruncated && html`<p>These are the first ${differences.length}. <code>ordo seq check</code> lists all.</p>`}
     ${differenceCount > 0 && table(differences, row => row.number, columns)}
   `;

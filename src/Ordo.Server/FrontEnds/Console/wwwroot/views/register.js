@@ -48,7 +48,7 @@ export function Register({ name, query, permissions }) {
   const actions = [
     linkButton('Periods and history', link(['sequences', name])),
     query.period && linkButton('Report', reportLink(name, query.period)),
-    button('Check against a list', () => checkRegister(sequencePath(name), query)),
+    button('Check numbers in use', () => checkRegister(sequencePath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
   const noRows =

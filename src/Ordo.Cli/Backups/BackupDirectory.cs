@@ -1,0 +1,228 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Ordo.Cli.Files;
+using Ordo.CommandLine;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Backups;
+
+/// <summary>A locked directory of backups. Each backup is a manifest, and the backups share their files.</summary>
+/// <remarks>
+/// <para>
+/// A manifest is written after its files are durable, and is durably deleted before them. An interrupted backup or
+/// pruning therefore leaves only unused files behind, which the next backup deletes.
+/// </para>
+/// <para>The name of a manifest starts with a counter, so a wrong clock cannot change which backup is newest.</para>
+/// </remarks>
+internal sealed partial class BackupDirectory : IDisposable
+{
+    private readonly PosixDisk _root;
+    private readonly PosixDisk _files;
+    private readonly IDisposable _lock;
+
+    /// <exception cref="IOException">The directory cannot be created, or is in use.</exception>
+    public BackupDirectory(string path)
+    {
+        _root = PosixDisk.CreateDirectory(path);
+        _files = PosixDisk.CreateDirectory(Path.Combine(path, BackupManifest.FilesDirectory));
+        _lock = _root.TryLockFile(StorageLock.FileName)
+            ?? throw new IOException("Another process is using the directory. Wait for it, or use another directory.");
+    }
+
+    /// <summary>The manifest of the newest backup that can be read, or null.</summary>
+    public BackupManifest? FindNewest() =>
+        ListManifests(_root).Select(TryReadManifest).FirstOrDefault(manifest => manifest is not null);
+
+    /// <summary>Opens the newest backup that has all its files. A copy of a directory may lack some.</summary>
+    /// <exception cref="InvalidDataException">There is no such backup.</exception>
+    public static Backup OpenNewestComplete(string path)
+    {
+        foreach (var name in ListManifests(new PosixDisk(path)))
+        {
+            var manifestPath = Path.Combine(path, name);
+            try
+            {
+                return Open(manifestPath);
+            }
+            catch (InvalidDataException failure)
+            {
+                StandardError.WriteLine($"warning: Skipped '{manifestPath}'. {failure.Message}");
+            }
+        }
+
+        throw new InvalidDataException($"The directory '{path}' has no complete backup. Check the path.");
+    }
+
+    /// <exception cref="InvalidDataException">The manifest is invalid, or a file is missing or truncated.</exception>
+    public static Backup Open(string manifestPath)
+    {
+        var directory = Path.GetDirectoryName(manifestPath)!;
+        var manifest = ReadManifest(manifestPath);
+        foreach (var file in manifest.Snapshot.Files)
+        {
+            var stored = new FileInfo(GetFilePath(directory, file));
+            if (!stored.Exists || stored.Length != file.SizeBytes)
+            {
+                throw new InvalidDataException($"The backup's file '{stored}' is missing or truncated.");
+            }
+        }
+
+        return Open(directory, manifest);
+    }
+
+    /// <summary>Opens the files that a manifest lists. The manifest need not be committed yet.</summary>
+    public Backup Open(BackupManifest manifest) => Open(_root.DirectoryPath, manifest);
+
+    /// <summary>Reads the files of a backup, and returns the names of those that match their checksums.</summary>
+    public HashSet<string> FindIntactFiles(BackupManifest manifest, CancellationToken stop)
+    {
+        using var progress = new BackupProgress("checking stored files", stop);
+        HashSet<string> names = [];
+        foreach (var file in manifest.Snapshot.Files)
+        {
+            var name = BackupManifest.GetFileName(file);
+            try
+            {
+                progress.Copy(Open(manifest).Read(file), Stream.Null);
+                using var handle = _files.OpenFile(name, FileAccess.Read);
+                handle.DropPageCache(0, file.SizeBytes); // The next check must read from the disk.
+                names.Add(name);
+            }
+            catch (Exception failure) when (failure is InvalidDataException or IOException)
+            {
+                StandardError.WriteLine(
+                    $"warning: '{GetFilePath(_root.DirectoryPath, file)}' is damaged or missing, and is not reused. "
+                        + "Check the disk, and verify earlier backups before you rely on them."
+                );
+            }
+        }
+
+        return names;
+    }
+
+    /// <summary>Stores the files of an archive. This also repairs a damaged file of the same name.</summary>
+    /// <param name="omittedFiles">The names of the files that the archive omits.</param>
+    public void AddFiles(Backup archive, HashSet<string> omittedFiles, CancellationToken stop)
+    {
+        using var progress = new BackupProgress("downloading", stop);
+        foreach (var file in archive.Manifest.Snapshot.Files)
+        {
+            if (!omittedFiles.Contains(BackupManifest.GetFileName(file)))
+            {
+                using var output = new PendingFile(GetFilePath(_root.DirectoryPath, file), isSecret: true);
+                progress.Copy(archive.Read(file), output.Stream);
+                output.Commit();
+            }
+        }
+    }
+
+    /// <summary>Completes a backup whose files have been added, and returns the name of its manifest.</summary>
+    public string Commit(BackupManifest manifest, DateTimeOffset now)
+    {
+        var counter = ListManifests(_root).Select(GetCounter).FirstOrDefault() + 1;
+        var time = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+        var name = $"{counter:D8}-{time}{BackupManifest.Extension}";
+        using var output = new PendingFile(Path.Combine(_root.DirectoryPath, name), isSecret: true);
+        output.Stream.Write(manifest.Encode());
+        output.Commit();
+        return name;
+    }
+
+    /// <summary>Deletes old backups, except for those whose manifest someone has renamed.</summary>
+    /// <param name="lastCount">How many of the newest backups to keep.</param>
+    /// <param name="dayCount">For how many of the newest days that have backups to keep the last one.</param>
+    public void Prune(int lastCount, int dayCount)
+    {
+        var names = ListManifests(_root).FindAll(name => GeneratedNameRegex().IsMatch(name));
+
+        // A restored cluster has a new ID, so its backups do not displace the last backup of the old cluster.
+        var daily = names
+            .GroupBy(name => GeneratedNameRegex().Match(name).Groups["day"].Value)
+            .Take(dayCount)
+            .SelectMany(day => day.DistinctBy(name => TryReadManifest(name)?.ClusterId))
+            .ToList();
+        foreach (var name in names.Skip(lastCount).Except(daily))
+        {
+            _root.DeleteFile(name);
+        }
+
+        DeleteUnusedFiles();
+    }
+
+    /// <summary>Deletes the files that no manifest lists, and those of interrupted writes.</summary>
+    public void DeleteUnusedFiles()
+    {
+        _root.FlushDirectory();
+        var unused = _files.ListFiles().Where(name => StoredFileRegex().IsMatch(name)).ToHashSet();
+        foreach (var name in ListManifests(_root))
+        {
+            if (TryReadManifest(name) is not { } manifest)
+            {
+                StandardError.WriteLine(
+                    $"warning: '{Path.Combine(_root.DirectoryPath, name)}' is damaged or has another format version. "
+                        + "It may need any of the files, so no space is freed until it is deleted."
+                );
+                return;
+            }
+
+            unused.ExceptWith(manifest.Snapshot.Files.Select(BackupManifest.GetFileName));
+        }
+
+        foreach (var name in unused)
+        {
+            _files.DeleteFile(name);
+        }
+
+        foreach (var name in _root.ListFiles().Where(name => PartialManifestRegex().IsMatch(name)))
+        {
+            _root.DeleteFile(name);
+        }
+    }
+
+    public void Dispose() => _lock.Dispose();
+
+    /// <summary>Returns the names of the manifests, newest first. Those without a counter come last.</summary>
+    private static List<string> ListManifests(PosixDisk root) =>
+        [
+            .. root.ListFiles()
+                .Where(name => name.EndsWith(BackupManifest.Extension, StringComparison.Ordinal))
+                .OrderByDescending(GetCounter),
+        ];
+
+    private static long GetCounter(string name) =>
+        long.TryParse(GeneratedNameRegex().Match(name).Groups["counter"].Value, out var counter) ? counter : 0;
+
+    private static string GetFilePath(string directory, SnapshotFile file) =>
+        Path.Combine(directory, BackupManifest.FilesDirectory, BackupManifest.GetFileName(file));
+
+    private static Backup Open(string directory, BackupManifest manifest) =>
+        new(manifest, file => File.OpenRead(GetFilePath(directory, file)));
+
+    private static BackupManifest ReadManifest(string path)
+    {
+        using var input = File.OpenRead(path);
+        return BackupManifest.Read(input);
+    }
+
+    private BackupManifest? TryReadManifest(string name)
+    {
+        try
+        {
+            return ReadManifest(Path.Combine(_root.DirectoryPath, name));
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    [GeneratedRegex(@"^(?<counter>\d{8,18})-(?<day>\d{8})T\d{6}Z\.manifest$")]
+    private static partial Regex GeneratedNameRegex();
+
+    [GeneratedRegex(@"Z\.manifest\.\d+\.partial$")]
+    private static partial Regex PartialManifestRegex();
+
+    [GeneratedRegex(@"^[0-9a-f]{32}(\.\d+\.partial)?$")]
+    private static partial Regex StoredFileRegex();
+}

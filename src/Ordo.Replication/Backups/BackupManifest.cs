@@ -1,0 +1,60 @@
+using Ordo.Primitives;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>Describes a backup, which is one snapshot of one member.</summary>
+public sealed record BackupManifest(Guid ClusterId, int Member, SnapshotManifest Snapshot)
+{
+    public const string Extension = ".manifest";
+
+    /// <summary>The directory beside the manifest that holds the files of the snapshot.</summary>
+    public const string FilesDirectory = "files";
+
+    private const int ClusterIdBytes = 16;
+    private const int MaxBytes = 1024 * 1024;
+
+    /// <summary>The first bytes of a manifest. The last one is the format version, as a digit.</summary>
+    private static ReadOnlySpan<byte> Magic => "ORDOBAK4"u8;
+
+    /// <summary>A file is named after its content, so several backups can share it.</summary>
+    public static string GetFileName(SnapshotFile file) => $"{file.Checksum:x32}";
+
+    /// <exception cref="InvalidDataException">The manifest is damaged, or has another format version.</exception>
+    public static BackupManifest Read(Stream input)
+    {
+        Backup.RequireIntact(input.Length > Magic.Length + ClusterIdBytes && input.Length <= MaxBytes);
+        var bytes = new byte[input.Length];
+        Backup.RequireIntact(input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length);
+        var reader = new ByteReader(bytes);
+        var magic = reader.ReadBytes(Magic.Length);
+        Backup.RequireIntact(magic.StartsWith(Magic[..^1]));
+        if (magic[^1] != Magic[^1])
+        {
+            throw new InvalidDataException(
+                $"The backup has format version {(char)magic[^1]}, but this version of Ordo reads only "
+                    + $"format version {(char)Magic[^1]}. Restore the backup with the version of Ordo that wrote it."
+            );
+        }
+
+        var manifest = new BackupManifest(
+            new Guid(reader.ReadBytes(ClusterIdBytes), bigEndian: true),
+            reader.ReadBoundedVarInt32(int.MaxValue),
+            SnapshotManifest.Read(ref reader)
+        );
+        var checksum = Crc32C.Compute(bytes.AsSpan(..^sizeof(uint)));
+        Backup.RequireIntact(reader.ReadUInt32() == checksum && reader.IsFullyConsumed);
+        return manifest;
+    }
+
+    public byte[] Encode()
+    {
+        var writer = new ByteWriter();
+        writer.WriteBytes(Magic);
+        writer.WriteBytes(ClusterId.ToByteArray(bigEndian: true));
+        writer.WriteVarUInt64((ulong)Member);
+        Snapshot.Write(writer);
+        writer.WriteUInt32(Crc32C.Compute(writer.WrittenSpan));
+        return writer.ToArray();
+    }
+}
