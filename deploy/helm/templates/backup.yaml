@@ -19,7 +19,7 @@ spec:
   jobTemplate:
     spec:
       # A job that cannot start must not block the later ones forever.
-      activeDeadlineSeconds: {{ if .Values.maintenance }}21600{{ else }}3600{{ end }}
+      activeDeadlineSeconds: 21600
       backoffLimit: 1
       template:
         metadata:

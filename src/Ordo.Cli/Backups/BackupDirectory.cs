@@ -89,7 +89,7 @@ internal sealed partial class BackupDirectory : IDisposable
                 handle.DropPageCache(0, file.SizeBytes); // The next check must read from the disk.
                 names.Add(name);
             }
-            catch (Exception failure) when (failure is InvalidDataException or IOException)
+            catch (Exception failure) when (IsUnreadable(failure))
             {
                 StandardError.WriteLine(
                     $"warning: '{GetFilePath(_root.DirectoryPath, file)}' is damaged or missing, and is not reused. "
@@ -129,7 +129,7 @@ internal sealed partial class BackupDirectory : IDisposable
         return name;
     }
 
-    /// <summary>Deletes old backups, except for those whose manifest someone has renamed.</summary>
+    /// <summary>Deletes old backups, except for manifests with a name of the operator's choice.</summary>
     /// <param name="lastCount">How many of the newest backups to keep.</param>
     /// <param name="dayCount">For how many of the newest days that have backups to keep the last one.</param>
     public void Prune(int lastCount, int dayCount)
@@ -160,7 +160,7 @@ internal sealed partial class BackupDirectory : IDisposable
             if (TryReadManifest(name) is not { } manifest)
             {
                 StandardError.WriteLine(
-                    $"warning: '{Path.Combine(_root.DirectoryPath, name)}' is damaged or has another format version. "
+                    $"warning: '{Path.Combine(_root.DirectoryPath, name)}' is unreadable or has another format. "
                         + "It may need any of the files, so no space is freed until it is deleted."
                 );
                 return;
@@ -190,6 +190,9 @@ internal sealed partial class BackupDirectory : IDisposable
                 .OrderByDescending(GetCounter),
         ];
 
+    private static bool IsUnreadable(Exception failure) =>
+        failure is InvalidDataException or IOException or UnauthorizedAccessException;
+
     private static long GetCounter(string name) =>
         long.TryParse(GeneratedNameRegex().Match(name).Groups["counter"].Value, out var counter) ? counter : 0;
 
@@ -211,7 +214,7 @@ internal sealed partial class BackupDirectory : IDisposable
         {
             return ReadManifest(Path.Combine(_root.DirectoryPath, name));
         }
-        catch (InvalidDataException)
+        catch (Exception failure) when (IsUnreadable(failure))
         {
             return null;
         }

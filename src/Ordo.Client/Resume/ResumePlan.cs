@@ -96,7 +96,7 @@ public sealed class ResumePlan
         AppendList(text, "Omitted sequences to resume", omitted.Select(DescribeOmitted), limit: int.MaxValue);
         var left = Sequences.Where(sequence => sequence.IsSuspended || sequence.Errors.Count > 0).Except(Changes);
         AppendList(text, "Sequences that fail or stay suspended", left.Select(sequence => sequence.Name));
-        AppendList(text, "Warnings, which can mean that the export is incomplete", Warnings);
+        AppendList(text, "Warnings, which can mean that the export is incomplete", Warnings, limit: int.MaxValue);
         text.AppendLine();
         if (Changes.Count > omitted.Count)
         {

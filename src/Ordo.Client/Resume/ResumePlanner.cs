@@ -163,14 +163,16 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
     private async Task CheckOmittedAsync(List<PlannedSequence> all, bool isSuspended)
     {
-        var strays = all.Where(sequence => sequence is { Existing: null, Errors.Count: > 0 })
-            .SelectMany(sequence => new[] { sequence.FirstRow, sequence.SampleRow })
-            .OfType<UsedNumber>()
-            .DistinctBy(row => row.Number)
-            .ToList();
+        // A sequence that has issued numbers should have rows, so even a name that will be created is suspect.
+        var missingSamples = GetSamples(all.Where(sequence => sequence.Existing is null));
+        var failedSamples = GetSamples(all.Where(sequence => sequence is { Existing: null, Errors.Count: > 0 }));
         var omitted = all.FindAll(sequence => sequence.IsOmitted && (sequence.IsSuspended || options.Skip > 0));
         await ResumeRun
-            .ForEachAsync(omitted, sequence => CheckOmissionAsync(sequence, strays), stop)
+            .ForEachAsync(
+                omitted,
+                sequence => CheckOmissionAsync(sequence, sequence.LastNumber is null ? failedSamples : missingSamples),
+                stop
+            )
             .ConfigureAwait(false);
         if (isSuspended || all.Exists(sequence => sequence.WasRestored || sequence.IsRejected))
         {
@@ -183,11 +185,19 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
     }
 
-    /// <summary>A stray is a row of an unknown name, which could be a misspelling of the omitted sequence.</summary>
-    private async Task CheckOmissionAsync(PlannedSequence sequence, List<UsedNumber> strays)
+    private static List<UsedNumber> GetSamples(IEnumerable<PlannedSequence> sequences) =>
+        [
+            .. sequences
+                .SelectMany(sequence => new[] { sequence.FirstRow, sequence.SampleRow })
+                .OfType<UsedNumber>()
+                .DistinctBy(row => row.Number),
+        ];
+
+    /// <summary>The samples are rows of unknown names, which could be misspellings of the omitted sequence.</summary>
+    private async Task CheckOmissionAsync(PlannedSequence sequence, List<UsedNumber> samples)
     {
         await PreviewAsync(sequence, new() { Omitted = ResumeRun.ToOmitted(options.Skip) }).ConfigureAwait(false);
-        foreach (var batch in strays.Chunk(ResumeRun.MaxNumbersPerRequest).TakeWhile(_ => sequence.NeedsChange))
+        foreach (var batch in samples.Chunk(ResumeRun.MaxNumbersPerRequest).TakeWhile(_ => sequence.NeedsChange))
         {
             var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
 
@@ -195,10 +205,11 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             var isPlain = sequence.Existing is { Format: null };
             if (preview.Counters.FirstOrDefault(counter => !isPlain || counter.Ahead > options.Skip) is { } match)
             {
-                var stray = batch.First(row => row.Number?.TrimStart('0') == match.Highest.TrimStart('0'));
+                var sample = batch.First(row => row.Number?.TrimStart('0') == match.Highest.TrimStart('0'));
                 sequence.Errors.Add(
-                    $"It stays suspended, because it has no row, and {stray.Number} of the unknown sequence "
-                        + $"'{stray.Sequence}' could belong to it. Correct that name, or create that sequence."
+                    $"It stays suspended, because it has no row, and {sample.Number} of the unknown sequence "
+                        + $"'{sample.Sequence}' could belong to it. Correct that name, or repeat the resume once "
+                        + "that sequence exists."
                 );
             }
         }

@@ -26,7 +26,7 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
 
     public int ResumedCount => _resumedCount;
 
-    /// <summary>How many existing sequences were raised although they were not suspended.</summary>
+    /// <summary>How many sequences were raised although they were not suspended.</summary>
     public int RaisedCount => _raisedCount;
 
     public bool HasResumedNewNames { get; private set; }
@@ -117,7 +117,8 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                     .ConfigureAwait(false);
             }
 
-            ref var count = ref sequence.Existing is { Suspended: false } ? ref _raisedCount : ref _resumedCount;
+            var wasSuspended = sequence.Existing?.Suspended ?? plan.IsSuspended;
+            ref var count = ref wasSuspended ? ref _resumedCount : ref _raisedCount;
             Interlocked.Increment(ref count);
         }
         catch (OrdoRejectedException rejection)

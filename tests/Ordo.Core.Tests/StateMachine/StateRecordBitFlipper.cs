@@ -153,13 +153,14 @@ internal static class StateRecordBitFlipper
     {
         var fields = GetAllInstanceFields(record.GetType()).ToArray();
         var field = fields[bit / 64 % fields.Length];
-        field.SetValue(record, FlipBitInValue(field.GetValue(record)!, bit % 64));
+        field.SetValue(record, FlipBitInValue(field.GetValue(record), bit % 64));
         return record;
     }
 
-    private static object FlipBitInValue(object value, int bit) =>
+    private static object FlipBitInValue(object? value, int bit) =>
         value switch
         {
+            null => 0L, // The flag of an optional number.
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
             BucketId or HistoryCounts or MessagePosition => FlipBitInField(value, bit * 7),

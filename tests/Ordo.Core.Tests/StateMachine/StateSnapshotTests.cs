@@ -254,7 +254,7 @@ public sealed class StateSnapshotTests
             "01 0200000000000000 E803000000000000 0600000000000000 00 00",
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
             SectionHeaderHex("sequences"),
-            "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
+            "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00 01",
             "02 01 63 01 0C 00"
         );
     }
@@ -395,7 +395,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("14" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("15" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     /// <summary>Returns the value size and the hash of a bucket that has only the key "k".</summary>

@@ -77,6 +77,24 @@ public sealed class ResumeTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("invioces,INV-7", "invoices")]
+    [InlineData("tikets,106", "tickets")]
+    [InlineData("orders,105", null)]
+    public async Task Creating_a_misspelled_name_does_not_resume_the_real_sequence(string row, string? blocked)
+    {
+        var client = await StartRestoredMemberAsync();
+        await client.GetSequence("invoices").CreateAsync(new() { Format = "INV-{id}" }, Token);
+        await client.GetSequence("invoices").AdvanceAsync("INV-5", cancellationToken: Token);
+        await client.GetSequence("tickets").CreateAsync(cancellationToken: Token);
+        await client.GetSequence("tickets").AdvanceAsync(5, cancellationToken: Token);
+        var definition = new SequenceOptions { Format = blocked == "invoices" ? "INV-{id}" : null };
+
+        var plan = await PlanAsync(client, All with { Skip = 100, DefineMissing = _ => definition }, row);
+
+        Assert.Equal(blocked, plan.Errors.SingleOrDefault()?.Split(':')[0]);
+    }
+
+    [Theory]
     [InlineData("invoices,A/4", "is behind")]
     [InlineData("invoices,B/4", "lacks the period or series of A/5")]
     [InlineData("other,8", "omits the sequence")]

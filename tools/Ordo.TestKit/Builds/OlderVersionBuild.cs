@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "b17d88c52186537d3850c12e6fb64206e9e270bb";
+    private const string BaselineCommit = "95f1c1501810d8624207fd52f4ad7df1986125af";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git

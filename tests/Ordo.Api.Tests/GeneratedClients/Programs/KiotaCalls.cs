@@ -88,6 +88,7 @@ async Task CallRegistersAsync()
             PeriodStartIds = new() { AdditionalData = { ["2026"] = 7 } },
         }
     );
+    Assert.Equal(["R-1"], (await invoices.Register.Parse.PostAsync(new() { Text = "R-1" })).Numbers);
     var preview = await invoices.Preview.GetAsync(request => request.QueryParameters.Date = "2026-12-31");
     var issued = await invoices.Next.PostAsync(new() { Date = preview.Date });
     Assert.Equal("2026/7", issued.Number);

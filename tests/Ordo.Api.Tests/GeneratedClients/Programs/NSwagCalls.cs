@@ -86,6 +86,7 @@ async Task CallRegistersAsync()
         PeriodStartIds = new Dictionary<string, long> { ["2026"] = 7 },
     };
     await api.CreateSequenceAsync("invoices", null, null, null, null, settings);
+    Assert.Equal(["R-1"], (await api.ParseNumberFileAsync("invoices", new() { Text = "R-1" })).Numbers);
     var preview = await api.PreviewNumberAsync("invoices", "2026-12-31", null, null);
     var issued = await api.NextAsync("invoices", null, null, null, null, null, new() { Date = preview.Date });
     Assert.Equal("2026/7", issued.Number);
