@@ -44,13 +44,13 @@ public sealed class BackupTests
         // The backup contains this idempotency key, so the restored cluster must return the original ID.
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
-        // The backup lacks the sequence "new". The invoices resume, but its ID could belong to the omitted tickets.
+        // The backup lacks the sequence "new". The others resume nevertheless.
         using var restored = new MemberHttpClient(2, restoredAddress);
         string[] used = ["sequence,number", "invoices,15", "invoices,9", "new,7"];
         Assert.Equal(1, (await restored.ResumeAsync(used, "--all", "--skip=100")).ExitCode);
         Assert.Equal(16, (await restored.NextIdsAsync("invoices")).FirstIssuedId);
         (await RunOnRestoredAsync("seq", "create", "new")).AssertSuccess();
-        foreach (var name in new[] { "new", "newer", "tickets" })
+        foreach (var name in new[] { "new", "newer" })
         {
             Assert.Contains("sequence-suspended", (await restored.NextIdsAsync(name)).Body, StringComparison.Ordinal);
         }

@@ -59,16 +59,9 @@ internal sealed partial class BackupDirectory : IDisposable
     {
         var directory = Path.GetDirectoryName(manifestPath)!;
         var manifest = ReadManifest(manifestPath);
-        foreach (var file in manifest.Snapshot.Files)
-        {
-            var stored = new FileInfo(GetFilePath(directory, file));
-            if (!stored.Exists || stored.Length != file.SizeBytes)
-            {
-                throw new InvalidDataException($"The backup's file '{stored}' is missing or truncated.");
-            }
-        }
-
-        return Open(directory, manifest);
+        return FindMissingFile(directory, manifest) is { } file
+            ? throw new InvalidDataException($"The file '{GetFilePath(directory, file)}' is missing or truncated.")
+            : Open(directory, manifest);
     }
 
     /// <summary>Opens the files that a manifest lists. The manifest need not be committed yet.</summary>
@@ -136,18 +129,26 @@ internal sealed partial class BackupDirectory : IDisposable
     {
         var names = ListManifests(_root).FindAll(name => GeneratedNameRegex().IsMatch(name));
 
-        // A restored cluster has a new ID, so its backups do not displace the last backup of the old cluster.
-        var daily = names
-            .GroupBy(name => GeneratedNameRegex().Match(name).Groups["day"].Value)
-            .Take(dayCount)
-            .SelectMany(day => day.DistinctBy(name => TryReadManifest(name)?.ClusterId))
-            .ToList();
-        foreach (var name in names.Skip(lastCount).Except(daily))
+        // An incomplete backup gets the usual time, because it may be repairable. It displaces no complete one.
+        foreach (var name in names.Except(SelectKept(names)).Except(SelectKept(names.FindAll(IsComplete))))
         {
             _root.DeleteFile(name);
         }
 
         DeleteUnusedFiles();
+
+        bool IsComplete(string name) =>
+            TryReadManifest(name) is { } manifest && FindMissingFile(_root.DirectoryPath, manifest) is null;
+
+        List<string> SelectKept(List<string> candidates)
+        {
+            // A restored cluster has a new ID, so its backups do not displace the last backup of the old cluster.
+            var daily = candidates
+                .GroupBy(name => GeneratedNameRegex().Match(name).Groups["day"].Value)
+                .Take(dayCount)
+                .SelectMany(day => day.DistinctBy(name => TryReadManifest(name)?.ClusterId));
+            return [.. candidates.Take(lastCount), .. daily];
+        }
     }
 
     /// <summary>Deletes the files that no manifest lists, and those of interrupted writes.</summary>
@@ -189,6 +190,11 @@ internal sealed partial class BackupDirectory : IDisposable
                 .Where(name => name.EndsWith(BackupManifest.Extension, StringComparison.Ordinal))
                 .OrderByDescending(GetCounter),
         ];
+
+    private static SnapshotFile? FindMissingFile(string directory, BackupManifest manifest) =>
+        manifest.Snapshot.Files.FirstOrDefault(file =>
+            new FileInfo(GetFilePath(directory, file)) is not { Exists: true } stored || stored.Length != file.SizeBytes
+        );
 
     private static bool IsUnreadable(Exception failure) =>
         failure is InvalidDataException or IOException or UnauthorizedAccessException;

@@ -58,7 +58,7 @@ internal sealed record RestoreTarget(
             options.TlsFiles.CaPath.Length > 0,
             MemberHostFactory.CreateLogBackend(options).Factory,
             ConfigPathToWrite: null,
-            $"Start member {first} with its data in {directory}, and the other members without data."
+            $"Start member {first} with its data in {directory}, and any other members without data."
         );
     }
 

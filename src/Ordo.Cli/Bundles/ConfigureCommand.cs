@@ -194,7 +194,7 @@ internal static class ConfigureCommand
         [
             $"Wrote the bundles, and the admin's context '{directory.Name}'. Install each bundle on its machine:",
             .. commands,
-            "If the cluster is new, then create it:",
+            "If the cluster is new, and was not restored or recovered, then create it:",
             $"  {ChildProcess.FormatOrdoCommandLine(["cluster", "init", "--context", directory.Name])}",
             "Keep the directory private, and back it up. It has the CA's key and the admin's token.",
         ];

@@ -50,7 +50,7 @@ internal static class ClientFactory
     {
         try
         {
-            await client.ConnectAsync(UnreachableTimeout, stop);
+            await client.ConnectAsync(connection.MayBeStarting ? CallTimeout : UnreachableTimeout, stop);
         }
         catch (OrdoRejectedException denial)
             when (denial.ErrorCode == OrdoErrorCode.Unauthenticated && connection.IgnoredContextName is { } context)

@@ -9,6 +9,9 @@ internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Server
     /// <summary>The cluster to which the servers must belong, or null for any.</summary>
     public Guid? ClusterId { get; init; }
 
+    /// <summary>Whether to wait longer for the servers to listen.</summary>
+    public bool MayBeStarting { get; init; }
+
     public string? Token { get; init; }
 
     public bool AllowInsecureToken { get; init; }

@@ -71,7 +71,7 @@ internal static partial class SeqResumeCommand
         });
         command.SetAction(async parsed =>
         {
-            using var client = await parsed.ConnectAsync();
+            using var client = await ClientFactory.ConnectAsync(parsed.GetConnection() with { MayBeStarting = true });
             var definition = parsed.GetValue(createLike) is { } name ? await GetDefinitionAsync(client, name) : null;
             var options = new ResumeOptions
             {

@@ -22,7 +22,7 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     /// <summary>The first row that names the sequence, or null if it is omitted.</summary>
     public UsedNumber? FirstRow { get; set; }
 
-    /// <summary>The row with the highest number that consists only of digits, or else the last with a number.</summary>
+    /// <summary>The row with the highest number that consists only of digits, or else the last with a digit.</summary>
     public UsedNumber? SampleRow { get; private set; }
 
     public bool IsOmitted => FirstRow is null;
@@ -53,7 +53,7 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     public void KeepSample(UsedNumber row)
     {
         var id = long.TryParse(row.Number, out var parsed) ? parsed : 0;
-        if (id >= _sampleId)
+        if (id >= _sampleId && row.Number.AsSpan().ContainsAnyInRange('0', '9'))
         {
             (SampleRow, _sampleId) = (row, id);
         }

@@ -79,7 +79,7 @@ public sealed class ResumePlan
     {
         var text = new StringBuilder().AppendLine($"Rows read: {_rowCount:N0}");
         var resumed = Changes.Where(change => change is { IsSuspended: true, IsOmitted: false });
-        AppendList(text, "Named sequences to resume", resumed.Select(change => change.Name));
+        AppendList(text, "Sequences to resume that are in the export", resumed.Select(change => change.Name));
         var created = Changes
             .Where(change => change.Definition is not null)
             .Select(change => $"{change.Name}: {change.Definition?.Format ?? "no format"}");
@@ -93,7 +93,12 @@ public sealed class ResumePlan
             select $"{change.Name}: from {last} to {counter.Highest} (+{counter.Ahead:N0})";
         AppendList(text, "Counters to raise, largest change first", raised);
         var omitted = Changes.FindAll(change => change.IsOmitted);
-        AppendList(text, "Omitted sequences to resume", omitted.Select(DescribeOmitted), limit: int.MaxValue);
+        AppendList(
+            text,
+            "Sequences to resume that are not in the export",
+            omitted.Select(DescribeOmitted),
+            limit: int.MaxValue
+        );
         var left = Sequences.Where(sequence => sequence.IsSuspended || sequence.Errors.Count > 0).Except(Changes);
         AppendList(text, "Sequences that fail or stay suspended", left.Select(sequence => sequence.Name));
         AppendList(text, "Warnings, which can mean that the export is incomplete", Warnings, limit: int.MaxValue);
@@ -113,8 +118,8 @@ public sealed class ResumePlan
         {
             text.AppendLine(
                 ResumesNewNames
-                    ? "New names resume too, so no other numbers may be in use in the whole cluster."
-                    : "New names stay suspended."
+                    ? "New sequences can then be used too, so the export must not miss any that has issued numbers."
+                    : "Sequences that are created later will start suspended."
             );
             text.AppendLine(_missingVoters);
         }

@@ -47,6 +47,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             );
         }
 
+        RejectSimilarNames(all);
         var named = all.Where(sequence => sequence is { IsOmitted: false, Errors.Count: 0 });
         await ResumeRun.ForEachAsync(named, CheckNamedAsync, stop).ConfigureAwait(false);
         var cluster = await client.GetClusterAsync(stop).ConfigureAwait(false);
@@ -99,6 +100,21 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
 
         return _sequences[name] = new PlannedSequence(name, existing: null, options.DefineMissing?.Invoke(name));
+    }
+
+    /// <summary>A database may treat several spellings as one name, so the missing one can have higher numbers.</summary>
+    private static void RejectSimilarNames(List<PlannedSequence> all)
+    {
+        foreach (var group in all.GroupBy(sequence => sequence.Name, StringComparer.OrdinalIgnoreCase))
+        {
+            if (group.Count() > 1 && group.FirstOrDefault(sequence => sequence.Existing is null) is { } missing)
+            {
+                var error =
+                    $"The unknown name '{missing.Name}' differs from another only in case. Correct its rows. "
+                    + "If it is a separate sequence, create it first.";
+                group.ToList().ForEach(sequence => sequence.Errors.Add(error));
+            }
+        }
     }
 
     private async Task CheckRowsAsync(IGrouping<string, UsedNumber> rows)
@@ -254,6 +270,11 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
     private void AddError(PlannedSequence sequence, long? line, string message)
     {
+        if (sequence is { Definition: not null, Errors.Count: 0 })
+        {
+            message += " The sequence is missing, and will not be created with these settings.";
+        }
+
         if (Interlocked.Increment(ref _errorCount) <= MaxListedErrors || sequence.Errors.Count == 0)
         {
             sequence.Errors.Add(line is null ? message : $"Line {line}: {message}");

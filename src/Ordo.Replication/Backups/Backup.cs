@@ -13,7 +13,8 @@ namespace Ordo.Replication;
 public sealed class Backup(BackupManifest manifest, Func<SnapshotFile, Stream> openFile)
 {
     internal const int ChunkBytes = 64 * 1024;
-    internal const string CorruptMessage = "The backup is truncated or corrupt. Use another backup.";
+    internal const string CorruptMessage =
+        "The backup is truncated or corrupt. Use another one, such as an older .manifest file in its directory.";
 
     public BackupManifest Manifest => manifest;
 

@@ -97,6 +97,7 @@ public sealed class BackupDirectoryTests : IDisposable
         var newest = BackupDirectory.Open(Add(Midnight)).Manifest.Snapshot;
 
         File.Delete(_folder[$"files/{BackupManifest.GetFileName(newest.StateFile)}"]);
+        _directory.Prune(lastCount: 1, dayCount: 0);
         Assert.Equal(1, GetNewestComplete());
 
         File.WriteAllText(_folder[$"files/{BackupManifest.GetFileName(newest.HistoryFiles[0])}"], "");

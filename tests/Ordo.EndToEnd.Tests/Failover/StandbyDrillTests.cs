@@ -58,7 +58,7 @@ public sealed class StandbyDrillTests
             used.Select(number => $"invoices,{number}"),
             TestContext.Current.CancellationToken
         );
-        await RunAsync($"seq resume --used used.csv --all --yes --server {standby.ApiAddress}");
+        await RunAsync($"seq resume --used used.csv --all --skip 100 --yes --server {standby.ApiAddress}");
 
         var oldest = _issued.First();
         Assert.Equal(oldest.Number, GetNumber(await TryIssueAsync(standby, oldest.Key)));

@@ -69,11 +69,24 @@ public sealed class ResumeTests : IAsyncDisposable
         await client.GetSequence("invoices").CreateAsync(new() { Format = "INV-{id}" }, Token);
         await client.GetSequence("receipts").CreateAsync(new() { Format = "R-{id}" }, Token);
 
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => ResumeAsync(client, All, "invioces,INV-7"));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            ResumeAsync(client, All, "invioces,", "invioces,INV-7", "invioces,NULL")
+        );
 
         var sequences = await client.ListSequencesAsync(cancellationToken: Token).ToListAsync(Token);
         Assert.Equal("invoices", Assert.Single(sequences, sequence => sequence.Suspended).Name);
         await AssertSuspendedAsync(client.GetSequence("new").NextAsync(Token).AsTask());
+    }
+
+    [Fact]
+    public async Task Name_in_two_spellings_is_neither_resumed_nor_created()
+    {
+        var client = await StartRestoredMemberAsync();
+        await client.GetSequence("orders").CreateAsync(cancellationToken: Token);
+
+        var plan = await PlanAsync(client, All with { DefineMissing = _ => new() }, "orders,20", "Orders,50");
+
+        Assert.False(plan.HasChanges);
     }
 
     [Theory]

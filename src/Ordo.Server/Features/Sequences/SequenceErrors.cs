@@ -37,7 +37,7 @@ internal static class SequenceErrors
             ),
             CommandStatus.SkipRequired => new(
                 OrdoErrorCode.SequenceSuspended,
-                $"'{name}' has no format, so it needs a margin to resume as an omitted sequence. Send how many IDs to "
+                $"'{name}' has no format, and is not among the numbers in use. Specify how many IDs to "
                     + "skip (--skip N in the CLI), or its highest ID in use."
             ),
             CommandStatus.SkipTooLate => new(
