@@ -102,7 +102,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         return _sequences[name] = new PlannedSequence(name, existing: null, options.DefineMissing?.Invoke(name));
     }
 
-    /// <summary>A database may treat several spellings as one name, so the missing one can have higher numbers.</summary>
+    /// <summary>A database may treat several spellings as one name, so either can have the last number.</summary>
     private static void RejectSimilarNames(List<PlannedSequence> all)
     {
         foreach (var group in all.GroupBy(sequence => sequence.Name, StringComparer.OrdinalIgnoreCase))
