@@ -95,7 +95,7 @@ public sealed class ResumeTests
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         await cluster.ReplaceWithBackupAsync("ordo.backup");
 
-        string[] options = ["--all", "--skip=0", "--create-like=good"];
+        string[] options = ["--all", "--skip=10", "--create-like=good"];
         foreach (var damaged in new[] { "", "good,5\nomit\n", "good,5\nomitted,", "good,5\n,7\n" })
         {
             var result = await cluster.RunOrdoWithInputAsync(

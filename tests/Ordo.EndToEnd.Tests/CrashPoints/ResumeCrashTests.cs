@@ -56,7 +56,7 @@ public sealed class ResumeCrashTests
             Assert.Equal(wereReceiptsSuspended, await AreReceiptsSuspendedAsync(cluster, workload));
             if (wereReceiptsSuspended)
             {
-                (await RunAsync(cluster, Resume)).AssertSuccess();
+                (await RunAsync(cluster, "seq", "resume", "--used=used.csv", "--all", "--yes")).AssertSuccess();
             }
 
             await AssertResumedAsync(cluster, workload, nextTicket: 501);
