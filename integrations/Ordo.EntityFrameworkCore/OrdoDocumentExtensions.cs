@@ -15,6 +15,16 @@ public static class OrdoDocumentExtensions
     public static IQueryable<TEntity> WhereNumberState<TEntity>(this IQueryable<TEntity> documents, NumberState state)
         where TEntity : class => documents.Where(entity => EF.Property<NumberState>(entity, Columns.State) == state);
 
+    /// <summary>Selects the numbered documents in the order in which they were stored, to verify a chain.</summary>
+    /// <param name="documents">A query for entities that have <c>HasOrdoNumber</c>.</param>
+    /// <typeparam name="TEntity">The entity type.</typeparam>
+    /// <returns>The query. Its order is meaningful within each sequence.</returns>
+    public static IOrderedQueryable<TEntity> InStoredOrder<TEntity>(this IQueryable<TEntity> documents)
+        where TEntity : class =>
+        documents
+            .WhereNumberState(NumberState.Numbered)
+            .OrderBy(entity => EF.Property<long>(entity, Columns.Timestamp));
+
     /// <summary>Returns the state of a document and its last error, without a query.</summary>
     /// <param name="context">The context.</param>
     /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
@@ -32,10 +42,11 @@ public static class OrdoDocumentExtensions
         };
     }
 
-    /// <summary>Makes the next save submit a failed document again, for example after its year was reopened.</summary>
+    /// <summary>Makes the next save submit a rejected document again, for example in a reopened year.</summary>
     /// <remarks>
     /// The save chooses the sequence again, so this also applies a corrected <c>UseSequence</c>. Saving a corrected
-    /// date, series or sequence needs no such call. The call has no effect unless the document has an error.
+    /// date, series or sequence needs no such call. The call has no effect unless the document is rejected.
+    /// If its number was out of order, this call accepts that number into the chain.
     /// </remarks>
     /// <param name="context">The context.</param>
     /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
@@ -43,10 +54,60 @@ public static class OrdoDocumentExtensions
     public static void RetryNumbering(this DbContext context, object document)
     {
         var entry = GetLoadedEntry(context, document);
-        if (entry.Current is { Error: not null } failed)
+        if (entry.Original.State == NumberState.Rejected)
         {
-            entry.Write(failed with { Error = null });
+            entry.Write(entry.Current with { State = NumberState.Pending });
         }
+    }
+
+    /// <summary>Makes the next save submit a rejected document with a new idempotency key.</summary>
+    /// <remarks>Use it only if the document's number is void or belongs to another row, or a gap remains.</remarks>
+    /// <param name="context">The context.</param>
+    /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
+    /// <exception cref="ArgumentException">The entity is not such a document.</exception>
+    /// <exception cref="InvalidOperationException">The document is not rejected.</exception>
+    public static void RequestNewNumber(this DbContext context, object document)
+    {
+        var entry = GetLoadedEntry(context, document);
+        if (entry.Original.State != NumberState.Rejected)
+        {
+            throw new InvalidOperationException("Only a rejected document can request a new number.");
+        }
+
+        entry.Write(entry.Current with { State = NumberState.Pending, Key = Guid.NewGuid() });
+    }
+
+    /// <summary>Rejects up to 200 pending documents of a wrong sequence, so that they can be corrected.</summary>
+    /// <param name="context">A context of the documents' tenant. The call commits through a context of its own.</param>
+    /// <param name="sequence">A sequence that cannot start a batch, for example because its name is misspelled.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>How many documents were rejected. Repeat the call until it returns 0.</returns>
+    /// <exception cref="InvalidOperationException">Numbers have been requested, and may have been issued.</exception>
+    /// <exception cref="DbUpdateException">The sequence or a document has changed during the call.</exception>
+    public static async Task<int> RejectPendingAsync(
+        this DbContext context,
+        string sequence,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var numberer = OrdoOptionsExtension.GetNumberer(context);
+        var store = numberer.OpenStore(numberer.Settings.GetTenant(context));
+        await using var disposal = store.ConfigureAwait(false);
+        var batch = await store.LoadBatchAsync(sequence, cancellationToken).ConfigureAwait(false);
+        if (batch.Keys is not null)
+        {
+            throw new InvalidOperationException(
+                $"Documents of '{sequence}' may have been issued their numbers. Fix the cause that keeps them pending."
+            );
+        }
+
+        // Changing the batch makes a round conflict that has just read the same documents.
+        var now = batch.AdvanceTimestamp(numberer.Timestamps.Now);
+        var documents = await store.LoadPendingAsync(sequence, cancellationToken).ConfigureAwait(false);
+        documents.ForEach(document => document.Write(document.Original.Reject("An operator has rejected it.", now)));
+        await store.WriteAsync(cancellationToken).ConfigureAwait(false);
+        return documents.Count;
     }
 
     /// <summary>Waits until a committed document has its number.</summary>

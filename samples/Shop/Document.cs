@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 
 namespace Shop;
@@ -22,7 +24,17 @@ internal abstract class Document
     public required int Cents { get; init; }
 }
 
-internal sealed class Invoice : Document;
+internal sealed class Invoice : Document
+{
+    /// <summary>Links this invoice to the tenant's previous one. It is stored together with the number.</summary>
+    public string? Hash { get; set; }
+
+    public string ComputeHash(Invoice? previous)
+    {
+        object?[] fields = [previous?.Hash, Tenant, OrderId, Number, Date, Customer, Cents];
+        return Convert.ToHexString(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(fields)));
+    }
+}
 
 internal sealed class CreditNote : Document
 {

@@ -28,7 +28,8 @@ builder.Services.AddOrdoNumbering<ShopContext>(numbering =>
         .For<Invoice>()
         .When(invoice => invoice.Date is not null)
         .UseSequence(invoice => $"{invoice.Tenant}.invoices")
-        .CreateWith(yearly);
+        .CreateWith(yearly)
+        .Chain((invoice, previous) => invoice.Hash = invoice.ComputeHash(previous));
     numbering
         .For<CreditNote>()
         .UseSequence(note => $"{note.Tenant}.credit-notes")
@@ -60,4 +61,5 @@ tenant.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
 tenant.MapPost("/orders/{id}/confirm", ShopEndpoints.ConfirmOrderAsync);
 tenant.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);
 tenant.MapGet("/documents", ShopEndpoints.ListDocumentsAsync);
+tenant.MapGet("/chain", ShopEndpoints.VerifyChainAsync);
 await app.RunAsync();

@@ -61,6 +61,24 @@ internal static class ShopEndpoints
         return Results.Ok(await shop.AddOnceAsync(note));
     }
 
+    /// <summary>Recomputes the hashes of a tenant's invoices, and reports the first one that differs.</summary>
+    public static async Task<IResult> VerifyChainAsync(string tenant, ShopContext shop)
+    {
+        var invoices = shop.Invoices.AsNoTracking().Where(invoice => invoice.Tenant == tenant).InStoredOrder();
+        Invoice? previous = null;
+        await foreach (var invoice in invoices.AsAsyncEnumerable())
+        {
+            if (invoice.Hash != invoice.ComputeHash(previous))
+            {
+                return Results.Ok(new { Intact = false, BrokenAt = invoice.Number });
+            }
+
+            previous = invoice;
+        }
+
+        return Results.Ok(new { Intact = true, Last = previous?.Number });
+    }
+
     public static async Task<object[]> ListDocumentsAsync(string tenant, ShopContext shop)
     {
         return [.. await ListAsync(shop.Invoices), .. await ListAsync(shop.CreditNotes)];

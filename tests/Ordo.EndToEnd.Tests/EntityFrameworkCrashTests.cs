@@ -2,11 +2,12 @@ using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
 using Ordo.Client;
+using Ordo.EntityFrameworkCore;
 using Ordo.EntityFrameworkCore.TestApp;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Checks an application's table for gaps after its processes, Ordo and PostgreSQL were killed.</summary>
+/// <summary>Checks the numbers and chains of an application after it, Ordo and PostgreSQL were killed.</summary>
 [Kind(TestKind.Exclusive)]
 public sealed class EntityFrameworkCrashTests : IAsyncLifetime
 {
@@ -15,6 +16,12 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
     private const int MemberCount = 3;
     private const int KilledExitCode = 137;
     private const int CommitsPerDroppedResponse = 101;
+    private const int KillsPerPause = 4;
+
+    private const string BlockedSessionsSql = """
+        SELECT pid AS "Value" FROM pg_stat_activity
+        WHERE wait_event_type = 'Lock' AND query_start < now() - interval '1 second'
+        """;
 
     private readonly List<TestChildProcess> _startedInstances = [];
     private PostgresServer _postgres = null!;
@@ -82,6 +89,22 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
 
     private static void Report(string line) => TestContext.Current.TestOutputHelper!.WriteLine(line);
 
+    private static async Task AssertChainsFollowNumbersAsync(BillingContext context, int invoiceCount)
+    {
+        var invoices = await context.Invoices.AsNoTracking().InStoredOrder().ToListAsync(TestCancellationToken);
+        Assert.Equal(invoiceCount, invoices.Count);
+        foreach (var chain in invoices.GroupBy(invoice => invoice.Tenant))
+        {
+            Invoice? previous = null;
+            foreach (var (index, invoice) in chain.Index())
+            {
+                Assert.Equal($"2026/12/{index + 1}", invoice.Number);
+                Assert.True(invoice.Hash == invoice.ComputeHash(previous), $"{chain.Key} breaks at {invoice.Number}.");
+                previous = invoice;
+            }
+        }
+    }
+
     private async Task RunAsync(int invoiceCount, int tenantCount, int killCount)
     {
         // Every instance opens this draft before it is ready, so at least one race is certain.
@@ -129,6 +152,11 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
                     await _postgres.KillAndRestartAsync();
                     break;
             }
+
+            if ((kill + 1) % KillsPerPause == 0)
+            {
+                await PauseAsync(instances[(index + 1) % InstanceCount]);
+            }
         }
 
         // One more step finalizes the last drafts.
@@ -147,10 +175,29 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
         var droppedCount = _commitCount / CommitsPerDroppedResponse;
         Report($"Kills: {string.Join(", ", victims.CountBy(victim => victim))}.");
         Report($"Dropped commit responses: {droppedCount}. Unknown outcomes: {events["unknown"].Count()}.");
-        Report($"Rollbacks: {events["rollback"].Count()}. Lost races for a draft: {events["conflict"].Count()}.");
+        Report($"Rollbacks: {events["rollback"].Count()}. Conflicts over a draft: {events["conflict"].Count()}.");
         Assert.InRange(droppedCount, invoiceCount / CommitsPerDroppedResponse, int.MaxValue);
         Assert.InRange(events["rollback"].Count(), invoiceCount / 9, int.MaxValue);
         Assert.NotEmpty(events["conflict"]);
+    }
+
+    /// <summary>Pauses an instance until the others have numbered its invoices, or wait for one of its locks.</summary>
+    private async Task PauseAsync(TestChildProcess instance)
+    {
+        await using var context = BillingContext.Create(_checker);
+        await context.Database.OpenConnectionAsync(TestCancellationToken);
+        instance.Send(Signal.Stop);
+        var pending = context.Invoices.WhereNumberState(NumberState.Pending).Select(invoice => invoice.Id);
+        var ids = await pending.ToListAsync(TestCancellationToken);
+        var isOvertaken = false;
+        await Eventually.TrueAsync("the other instances have taken over or are blocked", async () =>
+        {
+            isOvertaken = !await pending.AnyAsync(id => ids.Contains(id), TestCancellationToken);
+            return isOvertaken
+                || await context.Database.SqlQueryRaw<int>(BlockedSessionsSql).AnyAsync(TestCancellationToken);
+        });
+        instance.Send(Signal.Continue);
+        Report($"Pause with {ids.Count} pending invoices: the others {(isOvertaken ? "took over" : "were blocked")}.");
     }
 
     private TestChildProcess StartInstance(int index, int tenantCount, string database)
@@ -197,6 +244,7 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
             Assert.DoesNotContain(register, entry => entry.VoidReason is not null);
         }
 
+        await AssertChainsFollowNumbersAsync(context, invoiceCount);
         var stored = invoices.ConvertAll(invoice => $"{invoice.Id} {invoice.Number}");
         var outbox = await QueryAsync<OutboxMessage>("""SELECT * FROM "Outbox" ORDER BY "InvoiceId";""");
         Assert.Equal(stored, outbox.Select(message => $"{message.InvoiceId} {message.Number}"));

@@ -14,7 +14,7 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Exported_numbers_resume_a_restored_cluster()
+    public async Task Plan_resumes_a_restored_cluster_and_the_chain_continues()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync(
@@ -36,10 +36,13 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         await using var context = BillingContext.Create(application);
         Assert.Equal(2, (await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken)).Count);
 
-        await using var used = new StringWriter();
-        await context.ExportUsedNumbersAsync(used, TestCancellationToken);
-        (await cluster.RunOrdoWithInputAsync($"{used}", "seq", "resume", "--used", "-", "--yes")).AssertSuccess();
+        var plan = await context.PlanResumeAsync(cancellationToken: TestCancellationToken);
+        Assert.Empty(plan.Errors);
+        Assert.Contains("invoices", plan.ToString(), StringComparison.Ordinal);
+        await plan.ApplyAsync(TestCancellationToken);
         Assert.Equal("2026/03/3", await WaitForNumberAsync(application, pending));
+        var chain = await context.Invoices.InStoredOrder().ToListAsync(TestCancellationToken);
+        Assert.Equal(chain[2].ComputeHash(chain[1]), chain[2].Hash);
 
         // The restored register cannot know that the first number was 2026/01/1.
         Assert.Empty(await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken));

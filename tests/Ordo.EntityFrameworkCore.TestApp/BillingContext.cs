@@ -1,4 +1,6 @@
 using System.ComponentModel.DataAnnotations.Schema;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -27,6 +29,7 @@ public sealed class BillingContext(DbContextOptions<BillingContext> options) : D
                 .UseSequence(invoice => invoice.Tenant)
                 .CreateWith(new SequenceOptions { Format = "{yyyy}/{MM}/{id}", Period = NumberPeriod.Year })
                 .When(invoice => !invoice.IsDraft)
+                .Chain((invoice, previous) => invoice.Hash = invoice.ComputeHash(previous))
                 .OnNumbered(
                     async (invoice, context, token) =>
                         await context.AddAsync(new OutboxMessage(invoice.Id, invoice.Number!), token)
@@ -54,6 +57,11 @@ public sealed class Invoice(int id, string tenant)
     public DateOnly IssuedOn { get; set; } = new(2026, 12, 31);
 
     public bool IsDraft { get; set; }
+
+    public string? Hash { get; set; }
+
+    public string ComputeHash(Invoice? previous) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{previous?.Hash}|{Number}|{Id}")));
 }
 
 /// <summary>No constraint prevents a second copy of this row, so a repeated booking would be visible.</summary>

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
+using Npgsql;
 
 namespace Ordo.EntityFrameworkCore.TestApp;
 
@@ -16,7 +17,7 @@ public sealed class InvoiceWorkload(IHost host, int tenantCount)
         return await context.Invoices.Select(invoice => invoice.Id).ToListAsync();
     }
 
-    public async ValueTask IssueAsync(int id, CancellationToken cancellationToken)
+    public async ValueTask IssueAsync(int id)
     {
         // With the extra transactions of drafts, this makes a tenth of all transactions roll back. They are abandoned.
         if (id % 8 == 0)
@@ -31,15 +32,11 @@ public sealed class InvoiceWorkload(IHost host, int tenantCount)
         {
             await (isExplicit ? SaveInTransactionAsync(id, shouldCommit: true) : SaveAsync(id, isDraft));
         }
-        catch (Exception error) when (error is CommitOutcomeUnknownException || (isDraft && error is DbUpdateException))
+        catch (DbUpdateException error)
+            when (error.InnerException is PostgresException { SqlState: PostgresErrorCodes.UniqueViolation })
         {
-            // A draft meets its own row if the execution strategy repeats it after a commit.
+            // The response to the commit was lost, and the execution strategy has repeated the insert.
             Console.WriteLine("unknown");
-            await using var context = BillingContext.Create(host);
-            if (await context.Invoices.FindAsync([id], cancellationToken) is null)
-            {
-                await IssueAsync(id, cancellationToken);
-            }
         }
     }
 
@@ -75,12 +72,8 @@ public sealed class InvoiceWorkload(IHost host, int tenantCount)
             }
             catch (DbUpdateConcurrencyException)
             {
+                // Another instance was faster, or this save was repeated after a lost commit response.
                 Console.WriteLine("conflict");
-            }
-            catch (CommitOutcomeUnknownException)
-            {
-                Console.WriteLine("unknown");
-                await FinalizeAsync([await OpenAsync(invoice.Id)]);
             }
         }
     }

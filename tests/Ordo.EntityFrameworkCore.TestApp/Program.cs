@@ -28,7 +28,9 @@ while (Console.ReadLine() is { } line)
 
     var ids = Enumerable.Range(1, Parse(line)).Where(id => id % instanceCount == instance).Except(saved).ToList();
     await Task.WhenAll(
-        Parallel.ForEachAsync(ids, new ParallelOptions { MaxDegreeOfParallelism = 8 }, workload.IssueAsync),
+        Parallel.ForEachAsync(ids, new ParallelOptions { MaxDegreeOfParallelism = 8 }, (id, _) =>
+            workload.IssueAsync(id)
+        ),
         workload.FinalizeAsync(drafts)
     );
     saved.AddRange(ids);

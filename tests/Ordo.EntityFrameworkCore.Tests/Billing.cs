@@ -31,6 +31,9 @@ public class Invoice
 
     public string Customer { get; set; } = "Ada";
 
+    /// <summary>Stands for the hash in a chain.</summary>
+    public string? Link { get; set; }
+
     public bool IsDraft { get; set; }
 
     public bool IsHidden { get; set; }

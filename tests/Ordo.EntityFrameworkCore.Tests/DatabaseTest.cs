@@ -4,8 +4,8 @@ using Ordo.Testing;
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Gives each test an in-memory member with the sequence "invoices", a database and an application.</summary>
-/// <param name="postgres">The server for the database, or null to use SQLite.</param>
-public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
+/// <param name="database">The server for the database, or null to use SQLite.</param>
+public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
 {
     protected static readonly SequenceOptions Yearly = new() { Format = "{yyyy}-{id}", Period = NumberPeriod.Year };
     protected static readonly DateOnly NextYear = new(2027, 1, 1);
@@ -18,7 +18,7 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 
     protected OrdoTestMember Member { get; private set; } = null!;
 
-    protected PostgresServer? Postgres { get; private set; }
+    protected PostgresServer? Postgres => (database as PostgresFixture)?.Server;
 
     protected string ConnectionString { get; private set; } = "";
 
@@ -30,7 +30,11 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
     {
         Member = await OrdoTestMember.StartAsync();
         await Sequence.CreateAsync(Yearly);
-        Postgres = postgres is null ? null : await postgres.GetServerAsync();
+        if (database is not null)
+        {
+            await database.StartAsync();
+        }
+
         ConnectionString = CreateConnectionString();
         App = CreateApplication();
         await using var context = App.CreateContext();
@@ -73,11 +77,11 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
     protected string CreateConnectionString()
     {
         var name = $"db{Guid.NewGuid():N}";
-        return Postgres?.GetConnectionString(name) ?? $"Data Source={_folder[name]};Pooling=false";
+        return database?.GetConnectionString(name) ?? $"Data Source={_folder[name]};Pooling=false";
     }
 
     protected DbContextOptionsBuilder UseDatabase(DbContextOptionsBuilder options, string connectionString) =>
-        Postgres is null ? options.UseSqlite(connectionString) : options.UseNpgsql(connectionString);
+        database?.UseProvider(options, connectionString) ?? options.UseSqlite(connectionString);
 
     /// <summary>Creates another instance with pooled contexts for the same database.</summary>
     protected TestApplication<Billing> CreateApplication(

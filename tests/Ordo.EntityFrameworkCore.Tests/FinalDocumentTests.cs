@@ -1,7 +1,7 @@
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Tests which changes a final document allows, including the correction of a rejected one.</summary>
-public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+public abstract class FinalDocumentTests(IDatabaseFixture? database) : DatabaseTest(database)
 {
     [Theory]
     [InlineData(NumberState.Pending)]
@@ -104,6 +104,8 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
         await using var context = App.CreateContext();
         var stale = context.Add(new Invoice { Tenant = "old" }).Entity;
         await context.SaveChangesAsync();
+        await context.RejectPendingAsync("old");
+        await context.Entry(stale).ReloadAsync();
         await EditAsync(stale, invoice => invoice.Tenant = "new");
 
         context.RetryNumbering(stale);
@@ -112,11 +114,12 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     }
 
     [Fact]
-    public async Task Retry_applies_a_corrected_rule_to_a_pending_document()
+    public async Task Retry_applies_a_corrected_rule_to_a_document_that_an_operator_has_rejected()
     {
         await CreateApplication(numbering => numbering.For<Invoice>().UseSequence("mistyped")).SaveAsync(new Invoice());
         await using var context = App.CreateContext();
 
+        Assert.Equal(1, await context.RejectPendingAsync("mistyped"));
         context.RetryNumbering(await context.Invoices.SingleAsync());
         await context.SaveChangesAsync();
 
@@ -200,12 +203,14 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     }
 
     [Fact]
-    public async Task Sequence_can_be_corrected_if_every_request_has_been_answered()
+    public async Task Sequence_of_a_rejected_document_can_be_corrected()
     {
         await Member.Client.GetSequence("late").CreateAsync(new SequenceOptions { Format = "L-{id}" });
         await Sequence.ClosePeriodAsync("2026");
         var invoice = await App.SaveAsync(new Invoice { Tenant = "mistyped" });
         await AssertStatusAsync(invoice, NumberState.Pending, "does not exist");
+        await using var context = App.CreateContext();
+        await context.RejectPendingAsync("mistyped");
         await EditAsync(invoice, loaded => loaded.Tenant = "invoices");
         await AssertStatusAsync(invoice, NumberState.Rejected, "closed");
         await EditAsync(invoice, loaded => loaded.Tenant = "late");
@@ -213,26 +218,22 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     }
 
     [Fact]
-    public async Task Sequence_cannot_be_corrected_while_an_earlier_request_is_under_way()
+    public async Task Operator_cannot_reject_a_document_whose_request_has_an_unknown_outcome()
     {
-        await Sequence.ClosePeriodAsync("2026");
-        var delayed = Member.Faults.PauseNextCall();
-        var save = App.SaveAsync(new Invoice());
-        await delayed.WhenPaused;
-        await RecoverAsync(CreateApplication());
-
+        Member.Faults.DropResponses();
+        await App.SaveAsync(new Invoice());
         await using var context = App.CreateContext();
-        (await context.Invoices.WhereNumberState(NumberState.Rejected).SingleAsync()).Tenant = "other";
-        AssertSaveFails("unknown outcome", context);
 
-        await Sequence.ReopenPeriodAsync("2026");
-        delayed.Resume();
-        await save;
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.RejectPendingAsync("invoices"));
+        var pending = await context.Invoices.SingleAsync();
+        Assert.Throws<InvalidOperationException>(() => context.RequestNewNumber(pending));
+
+        await RecoverAsync();
         await AssertNumbersAsync("2026-1");
     }
 
     [Fact]
-    public async Task Document_whose_number_was_voided_is_rejected_until_an_operator_replaces_its_key()
+    public async Task Document_whose_number_was_voided_is_rejected_until_it_requests_a_new_one()
     {
         Member.Faults.DropResponses();
         var invoice = await App.SaveAsync(new Invoice());
@@ -241,11 +242,10 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
         await AssertStatusAsync(invoice, NumberState.Rejected, "void");
 
         await using var context = App.CreateContext();
-        await context.Database.ExecuteSqlAsync(
-            $"""UPDATE "Invoices" SET "NumberKey" = {Guid.NewGuid()}, "NumberState" = 'Pending'"""
-        );
-        await RecoverAsync();
-        Assert.Equal("2026-2", await context.WaitForNumberAsync(invoice));
+        var rejected = await context.Invoices.SingleAsync();
+        context.RequestNewNumber(rejected);
+        await context.SaveChangesAsync();
+        Assert.Equal("2026-2", rejected.Number);
     }
 
     [Fact]
@@ -256,6 +256,7 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
         Member.Faults.DropResponses();
         var invoice = await App.SaveAsync(new Invoice { Tenant = "branches", Branch = "BER" });
         await sequence.VoidNumberAsync("BER-1", "A mistake.");
+        await RecoverAsync();
 
         Assert.Null((await EditAsync(invoice, loaded => loaded.Branch = "HAM")).Number);
         await AssertStatusAsync(invoice, NumberState.Rejected, "BER-1 was issued for this document, but it is void");
@@ -264,29 +265,16 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     [Fact]
     public async Task Series_that_does_not_fit_the_format_is_rejected() =>
         await AssertStatusAsync(await App.SaveAsync(new Invoice { Branch = "BER" }), NumberState.Rejected, "series");
-
-    [Theory]
-    [InlineData("BER", 0)]
-    [InlineData("BER", 8)]
-    [InlineData("HAM", 0)]
-    public async Task Number_of_an_earlier_request_wins_over_a_correction(string branch, int elapsedDays)
-    {
-        await Member
-            .Client.GetSequence("branches")
-            .CreateAsync(new SequenceOptions { Format = "{series}-{yyyy}-{id}", Period = NumberPeriod.Year });
-        Member.Faults.DropResponses();
-        var invoice = await App.SaveAsync(new Invoice { Tenant = "branches", Branch = "BER" });
-        Member.AdvanceTime(TimeSpan.FromDays(elapsedDays));
-
-        var corrected = await EditAsync(invoice, loaded => (loaded.Branch, loaded.IssuedOn) = (branch, NextYear));
-        Assert.Equal(("BER", invoice.IssuedOn), (corrected.Branch, corrected.IssuedOn));
-        await AssertNumbersAsync("BER-2026-1");
-    }
 }
 
-public sealed class SqliteFinalDocumentTests() : FinalDocumentTests(postgres: null);
+public sealed class SqliteFinalDocumentTests() : FinalDocumentTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresFinalDocumentTests(PostgresFixture postgres)
     : FinalDocumentTests(postgres),
         IClassFixture<PostgresFixture>;
+
+[Part(TestPart.ThirdParty)]
+public sealed class MariaDbFinalDocumentTests(MariaDbFixture mariaDb)
+    : FinalDocumentTests(mariaDb),
+        IClassFixture<MariaDbFixture>;

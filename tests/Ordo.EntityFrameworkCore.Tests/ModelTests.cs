@@ -7,7 +7,7 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Tests models other than the usual one, including invalid ones.</summary>
-public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(database)
 {
     [Fact]
     public void Incomplete_configurations_say_what_to_add()
@@ -198,7 +198,7 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
     [InlineData(false)]
     public async Task Concurrency_token_follows_the_numbering_but_not_the_changes_of_others(bool acceptsChanges)
     {
-        // PostgreSQL changes its row version with every update. On SQLite, the application has to do that.
+        // PostgreSQL changes its row version with every update. Elsewhere, the application has to do that.
         var shop = CreateShop(
             model =>
             {
@@ -265,10 +265,9 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
         );
         await Assert.ThrowsAsync<InvalidOperationException>(() => context.ExportUsedNumbersAsync(TextWriter.Null));
 
-        await context.Database.ExecuteSqlRawAsync(
-            """UPDATE "Receipt" SET "NumberState" = 'Numbered', "NumberSequence" = 'invoices' WHERE "Number" <> ''"""
-        );
-        await Sequence.AdvanceAsync("2026-1");
+        var plan = await context.PlanResumeAsync();
+        Assert.Empty(plan.Errors);
+        await plan.ApplyAsync(CancellationToken.None);
         await RecoverAsync(shop, () => context.Set<Receipt>().AnyAsync(row => row.Number == "2026-2"));
         Assert.Empty(await context.ReconcileNumbersAsync());
 
@@ -344,7 +343,10 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
     private sealed class Refund : Receipt;
 }
 
-public sealed class SqliteModelTests() : ModelTests(postgres: null);
+public sealed class SqliteModelTests() : ModelTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresModelTests(PostgresFixture postgres) : ModelTests(postgres), IClassFixture<PostgresFixture>;
+
+[Part(TestPart.ThirdParty)]
+public sealed class MariaDbModelTests(MariaDbFixture mariaDb) : ModelTests(mariaDb), IClassFixture<MariaDbFixture>;

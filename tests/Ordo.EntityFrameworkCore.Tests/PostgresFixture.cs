@@ -1,11 +1,16 @@
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Starts one PostgreSQL server for a test class, when its first test needs it.</summary>
-public sealed class PostgresFixture : IAsyncDisposable
+public sealed class PostgresFixture : IDatabaseFixture
 {
-    private PostgresServer? _server;
+    public PostgresServer? Server { get; private set; }
 
-    public async Task<PostgresServer> GetServerAsync() => _server ??= await PostgresServer.StartAsync();
+    public async Task StartAsync() => Server ??= await PostgresServer.StartAsync();
 
-    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public string GetConnectionString(string database) => Server!.GetConnectionString(database);
+
+    public DbContextOptionsBuilder UseProvider(DbContextOptionsBuilder options, string connectionString) =>
+        options.UseNpgsql(connectionString);
+
+    public ValueTask DisposeAsync() => Server?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

@@ -2,7 +2,7 @@ using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
 
-public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+public abstract class ReconciliationTests(IDatabaseFixture? database) : DatabaseTest(database)
 {
     [Fact]
     public async Task Hidden_pending_and_trimmed_documents_are_no_discrepancy()
@@ -101,7 +101,10 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
         await using var context = App.CreateContext();
         await using var writer = new StringWriter();
         Assert.Equal(2, await context.ExportUsedNumbersAsync(writer));
-        Assert.Equal(["", "invoices,\"2026-1\"", "odd,\"A,\"\"1\""], $"{writer}".Split('\n').Order());
+        Assert.Equal(
+            ["", "invoices,\"2026-1\",\"\"", "odd,\"A,\"\"1\",\"\"", "sequence,number,tenant"],
+            $"{writer}".Split('\n').Order()
+        );
     }
 
     private static async Task<List<(string Number, DiscrepancyKind Kind)>> ReconcileAsync(
@@ -114,9 +117,14 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
     }
 }
 
-public sealed class SqliteReconciliationTests() : ReconciliationTests(postgres: null);
+public sealed class SqliteReconciliationTests() : ReconciliationTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresReconciliationTests(PostgresFixture postgres)
     : ReconciliationTests(postgres),
         IClassFixture<PostgresFixture>;
+
+[Part(TestPart.ThirdParty)]
+public sealed class MariaDbReconciliationTests(MariaDbFixture mariaDb)
+    : ReconciliationTests(mariaDb),
+        IClassFixture<MariaDbFixture>;

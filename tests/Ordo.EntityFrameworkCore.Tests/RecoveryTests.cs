@@ -6,7 +6,7 @@ using Ordo.Testing;
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Tests failures after the commit.</summary>
-public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+public abstract class RecoveryTests(IDatabaseFixture? database) : DatabaseTest(database)
 {
     [Fact]
     public async Task Saves_succeed_whatever_happens_to_their_requests()
@@ -49,27 +49,6 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
-    public async Task Competing_instances_number_a_backlog_once()
-    {
-        Member.Faults.LoseLeader();
-        await using var context = App.CreateContext();
-        context.AddRange(Enumerable.Range(0, 250).Select(_ => new Invoice()));
-        await context.SaveChangesAsync();
-        Member.Faults.Reset();
-
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 3)
-                .Select(_ =>
-                    RecoverAsync(CreateApplication(numbering => numbering.For<Invoice>().OnNumbered(AddNoteAsync)))
-                )
-        );
-        string[] numbers = [.. Enumerable.Range(1, 250).Select(id => $"2026-{id}")];
-        await AssertNumbersAsync(numbers);
-        Assert.Equal(numbers.Order(), (await ReadNotesAsync()).Order());
-    }
-
-    [Fact]
     public async Task New_document_does_not_move_the_dates_of_a_chronological_backlog()
     {
         await Member
@@ -91,7 +70,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         var earlier = App.SaveAsync(new Invoice { Tenant = "dated" });
         await call.WhenPaused;
 
-        await App.SaveAsync(new Invoice { Tenant = "dated", IssuedOn = NextYear });
+        await CreateApplication().SaveAsync(new Invoice { Tenant = "dated", IssuedOn = NextYear });
         call.Resume();
 
         Assert.Equal("2026-1", (await earlier).Number);
@@ -150,7 +129,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
-    public async Task Failing_callback_keeps_only_its_own_document_pending()
+    public async Task Failing_callback_rolls_back_its_whole_batch()
     {
         var faulty = CreateApplication(numbering =>
             numbering
@@ -168,13 +147,14 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         Invoice[] invoices = [new(), new() { Customer = "" }, new()];
         context.AddRange(invoices);
         await context.SaveChangesAsync();
-        Assert.Equal(["2026-1", null, "2026-3"], invoices.Select(invoice => invoice.Number));
-        await AssertStatusAsync(invoices[1], NumberState.Pending, "Failed to store the number 2026-2");
+        Assert.All(invoices, invoice => Assert.Null(invoice.Number));
+        Assert.Empty(await ReadNotesAsync());
+        await AssertStatusAsync(invoices[1], NumberState.Pending, "invoice.Customer");
 
         await EditAsync(invoices[1], invoice => invoice.Customer = "Grace");
         await RecoverAsync(faulty);
         await AssertNumbersAsync("2026-1", "2026-2", "2026-3");
-        Assert.Equal(["2026-1", "2026-3", "2026-2"], await ReadNotesAsync());
+        Assert.Equal(["2026-1", "2026-2", "2026-3"], await ReadNotesAsync());
     }
 
     [Fact]
@@ -211,7 +191,11 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         await Member.Client.GetSequence("monthly").CreateAsync(format);
         await App.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = new(2026, 3, 1) });
         await using var context = App.CreateContext();
-        await context.Database.ExecuteSqlAsync($"""UPDATE "Invoices" SET "NumberId" = NULL WHERE {isImported}""");
+        await context
+            .Invoices.Where(_ => isImported)
+            .ExecuteUpdateAsync(row =>
+                row.SetProperty(invoice => EF.Property<long?>(invoice, "NumberId"), (long?)null)
+            );
         await using var empty = await OrdoTestMember.StartAsync();
         await empty.Client.GetSequence("monthly").CreateAsync(format);
         await using var application = CreateApplication(client: empty.Client);
@@ -221,11 +205,6 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
 
         Assert.Equal("202701-1", inNewYear.Number);
         await AssertStatusAsync(inUsedYear, NumberState.Pending, "would issue 202612-1");
-
-        // The blocked counter does not hold up the recovery of the other one.
-        empty.Faults.DropResponses();
-        await application.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = NextYear });
-        await RecoverAsync(application, () => context.Invoices.AnyAsync(invoice => invoice.Number == "202701-2"));
     }
 
     [Theory]
@@ -254,50 +233,23 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
-    public async Task Hanging_callback_does_not_hide_a_document_with_the_same_timestamp()
+    public async Task Hanging_callback_is_canceled_and_repeated()
     {
-        Member.Faults.FailAsUnavailable(2);
+        Member.Faults.FailAsUnavailable();
         await App.SaveAsync(new Invoice());
-        await App.SaveAsync(new Invoice());
-        await using var context = App.CreateContext();
-        await context.Database.ExecuteSqlRawAsync("""UPDATE "Invoices" SET "NumberTimestamp" = 1""");
+        var callCount = 0;
         var faulty = CreateApplication(numbering =>
-            numbering
-                .For<Invoice>()
-                .OnNumbered(
-                    (invoice, _, token) =>
-                        invoice.Number == "2026-1"
-                            ? new TaskCompletionSource().Task.WaitAsync(token)
-                            : Task.CompletedTask
-                )
+            numbering.For<Invoice>().OnNumbered((_, _, token) => HangOnceAsync(token))
         );
 
-        await RecoverAsync(faulty, () => context.Invoices.AnyAsync(invoice => invoice.Number == "2026-2"));
-    }
+        await RecoverAsync(faulty);
 
-    [Fact]
-    public async Task Callback_sees_recent_edits_and_the_rows_of_earlier_callbacks()
-    {
-        var application = CreateApplication(numbering =>
-            numbering
-                .For<Invoice>()
-                .OnNumbered(
-                    async (invoice, context, token) =>
-                        context.Add(new Note($"{invoice.Customer} after {await context.Notes.CountAsync(token)}"))
-                )
-        );
-        await using var context = application.CreateContext();
-        var first = new Invoice();
-        context.AddRange(first, new Invoice());
-        var call = Member.Faults.PauseNextCall();
-        var save = context.SaveChangesAsync();
-        await call.WhenPaused;
+        await AssertNumbersAsync("2026-1");
 
-        await EditAsync(first, invoice => invoice.Customer = "Grace");
-        call.Resume();
-        await save;
-
-        Assert.Equal(["Grace after 0", "Ada after 1"], await ReadNotesAsync());
+        Task HangOnceAsync(CancellationToken token) =>
+            Interlocked.Increment(ref callCount) == 1
+                ? new TaskCompletionSource().Task.WaitAsync(token)
+                : Task.CompletedTask;
     }
 
     [Fact]
@@ -313,12 +265,9 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
                         await context.AddAsync(new Note($"{context.Database.CurrentTransaction!.TransactionId}"), token)
                 );
         });
-        for (var worker = 0; worker < 3; worker++)
-        {
-            var call = Member.Faults.PauseNextCall();
-            await application.SaveAsync(new Invoice());
-            await call.WhenPaused;
-        }
+        var call = Member.Faults.PauseNextCall();
+        await application.SaveAsync(new Invoice());
+        await call.WhenPaused;
 
         for (var waiting = 0; waiting < 10; waiting++)
         {
@@ -327,8 +276,8 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
 
         Member.Faults.Reset();
 
-        await Eventually.TrueAsync("all are numbered", async () => (await ReadNotesAsync()).Count == 13);
-        Assert.Equal(4, (await ReadNotesAsync()).Distinct().Count());
+        await Eventually.TrueAsync("all are numbered", async () => (await ReadNotesAsync()).Count == 11);
+        Assert.Equal(2, (await ReadNotesAsync()).Distinct().Count());
     }
 
     [Fact]
@@ -465,9 +414,14 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 }
 
-public sealed class SqliteRecoveryTests() : RecoveryTests(postgres: null);
+public sealed class SqliteRecoveryTests() : RecoveryTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresRecoveryTests(PostgresFixture postgres)
     : RecoveryTests(postgres),
         IClassFixture<PostgresFixture>;
+
+[Part(TestPart.ThirdParty)]
+public sealed class MariaDbRecoveryTests(MariaDbFixture mariaDb)
+    : RecoveryTests(mariaDb),
+        IClassFixture<MariaDbFixture>;

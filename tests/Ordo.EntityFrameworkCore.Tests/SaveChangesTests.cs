@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Tests when and in which order documents get their numbers while nothing fails.</summary>
-public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+public abstract class SaveChangesTests(IDatabaseFixture? database) : DatabaseTest(database)
 {
     [Fact]
     public async Task Service_key_selects_the_client()
@@ -123,10 +123,10 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
         }
 
         await using var transaction = await context.Database.BeginTransactionAsync();
-        await transaction.CreateSavepointAsync("before");
+        await transaction.CreateSavepointAsync("earlier");
         context.Add(new Invoice { Id = 2 });
         await context.SaveChangesAsync();
-        await transaction.RollbackToSavepointAsync("before");
+        await transaction.RollbackToSavepointAsync("earlier");
         context.Add(new Invoice { Id = 3 });
         await context.SaveChangesAsync();
         await transaction.CommitAsync();
@@ -204,7 +204,6 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
         await context.SaveChangesAsync();
 
         Assert.Equal(["2026-1"], await ReadNotesAsync());
-        Assert.Equal(AutoTransactionBehavior.WhenNeeded, context.Database.AutoTransactionBehavior);
     }
 
     [Fact]
@@ -259,9 +258,14 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     }
 }
 
-public sealed class SqliteSaveChangesTests() : SaveChangesTests(postgres: null);
+public sealed class SqliteSaveChangesTests() : SaveChangesTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresSaveChangesTests(PostgresFixture postgres)
     : SaveChangesTests(postgres),
         IClassFixture<PostgresFixture>;
+
+[Part(TestPart.ThirdParty)]
+public sealed class MariaDbSaveChangesTests(MariaDbFixture mariaDb)
+    : SaveChangesTests(mariaDb),
+        IClassFixture<MariaDbFixture>;

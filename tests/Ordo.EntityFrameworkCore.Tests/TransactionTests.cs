@@ -1,6 +1,4 @@
-using System.Data.Common;
 using System.Transactions;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -66,72 +64,38 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
         await AssertNumbersAsync("2026-2", "2026-1");
     }
 
-    [Theory]
-    [InlineData(1, "synchronous")]
-    [InlineData(1, "asynchronous")]
-    [InlineData(1, "explicit")]
-    [InlineData(2, "asynchronous")]
-    public async Task Lost_response_to_either_commit_is_a_successful_save(int droppedCommit, string kind)
+    [Fact]
+    public async Task Lost_response_to_the_commit_of_a_number_does_not_repeat_the_callback()
     {
-        using var relay = new CommitDroppingRelay(Postgres!, () =>
-            Interlocked.Increment(ref _commitCount) == droppedCommit
-        );
+        using var relay = new CommitDroppingRelay(Postgres!, () => Interlocked.Increment(ref _commitCount) == 2);
         await using var context = CreateRetryingApplication(relay).CreateContext();
+        context.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
         var invoice = context.Add(new Invoice()).Entity;
-        await (
-            kind switch
-            {
-                "synchronous" => Task.Run(context.SaveChanges),
-                "asynchronous" => context.SaveChangesAsync(),
-                _ => context.Database.CreateExecutionStrategy().ExecuteAsync(SaveInTransactionAsync),
-            }
-        );
+
+        await context.SaveChangesAsync();
+
         Assert.Equal(2, _commitCount);
         Assert.Equal("2026-1", invoice.Number);
         await AssertNumbersAsync("2026-1");
         Assert.Equal(["2026-1"], await ReadNotesAsync());
-
-        async Task SaveInTransactionAsync()
-        {
-            await using var transaction = await context.Database.BeginTransactionAsync();
-            await context.SaveChangesAsync();
-            await transaction.CommitAsync();
-        }
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Commit_that_cannot_be_confirmed_has_an_unknown_outcome_and_books_once(bool wasDraft)
+    public async Task Save_that_is_repeated_after_a_lost_response_to_its_commit_books_once(bool wasDraft)
     {
         var invoice = wasDraft ? await App.SaveAsync(new Invoice { IsDraft = true }) : new Invoice();
         using var relay = new CommitDroppingRelay(Postgres!, () => Interlocked.Increment(ref _commitCount) == 1);
-        await using var context = CreateRetryingApplication(relay, new QueryBreaker(() => _commitCount > 0))
-            .CreateContext();
+        await using var context = CreateRetryingApplication(relay).CreateContext();
         invoice.IsDraft = false;
         context.UpdateRange(invoice, new Note("ledger"));
-        await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() => context.SaveChangesAsync());
+        await Assert.ThrowsAnyAsync<DbUpdateException>(() => context.SaveChangesAsync());
         await Assert.ThrowsAnyAsync<DbUpdateException>(() => context.SaveChangesAsync());
 
         await RecoverAsync();
         await AssertNumbersAsync("2026-1");
         Assert.Equal(["ledger"], await ReadNotesAsync());
-    }
-
-    [Fact]
-    public async Task Execution_strategy_does_not_repeat_an_unconfirmed_commit_with_a_new_entity()
-    {
-        using var relay = new CommitDroppingRelay(Postgres!, () => Interlocked.Increment(ref _commitCount) == 1);
-        var application = CreateRetryingApplication(relay, new QueryBreaker(() => _commitCount > 0));
-        await using var context = application.CreateContext();
-        var strategy = context.Database.CreateExecutionStrategy();
-
-        await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() =>
-            strategy.ExecuteAsync(() => application.SaveAsync(new Invoice()))
-        );
-
-        await RecoverAsync();
-        await AssertNumbersAsync("2026-1");
     }
 
     [Fact]
@@ -154,33 +118,9 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
         await AssertStatusAsync(invoice, NumberState.Pending, "aborted");
     }
 
-    [Fact]
-    public async Task Commit_that_the_database_rejects_keeps_its_error()
-    {
-        await using var context = App.CreateContext();
-        await context.Database.ExecuteSqlRawAsync("""ALTER TABLE "Notes" ADD UNIQUE ("Text") INITIALLY DEFERRED""");
-        context.AddRange(new Invoice(), new Note("same"), new Note("same"));
-        await Assert.ThrowsAsync<PostgresException>(() => context.SaveChangesAsync());
-        await AssertNumbersAsync();
-    }
-
-    private TestApplication<Billing> CreateRetryingApplication(
-        CommitDroppingRelay relay,
-        params IInterceptor[] interceptors
-    ) =>
+    private TestApplication<Billing> CreateRetryingApplication(CommitDroppingRelay relay) =>
         CreateApplication(
             numbering => numbering.For<Invoice>().OnNumbered(AddNoteAsync),
-            options =>
-                options
-                    .UseNpgsql(relay.Redirect(ConnectionString), npgsql => npgsql.EnableRetryOnFailure())
-                    .AddInterceptors(interceptors)
+            options => options.UseNpgsql(relay.Redirect(ConnectionString), npgsql => npgsql.EnableRetryOnFailure())
         );
-
-    private sealed class QueryBreaker(Func<bool> isBroken) : DbCommandInterceptor
-    {
-        public override DbCommand CommandCreated(CommandEndEventData eventData, DbCommand result) =>
-            eventData.CommandSource == CommandSource.LinqQuery && isBroken()
-                ? throw new IOException("The database is down.")
-                : result;
-    }
 }

@@ -82,15 +82,57 @@ public sealed class DocumentBuilder<TContext, TEntity>
         return this;
     }
 
+    /// <summary>Links each document to the previous one, for example with a hash.</summary>
+    /// <remarks>
+    /// The previous document is the one that was stored last in the same sequence and series, in any period. This
+    /// context and its database must be the only user of the sequence. A document whose number is below the last stored
+    /// one of its period and series is rejected. If the function fails, the sequence waits, and it runs again later.
+    /// </remarks>
+    /// <param name="link">
+    /// Receives a newly loaded entity with its number, and the previous document or null. Its changes to the entity are
+    /// written together with the number, without <c>SaveChanges</c>.
+    /// </param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> Chain(Action<TEntity, TEntity?> link)
+    {
+        ArgumentNullException.ThrowIfNull(link);
+        return Chain(
+            (entity, previous, _, _) =>
+            {
+                link(entity, previous);
+                return Task.CompletedTask;
+            }
+        );
+    }
+
+    /// <inheritdoc cref="Chain(Action{TEntity, TEntity})"/>
+    /// <param name="link">
+    /// Also receives the context, for example to load the document's lines, and a token that is canceled after 30
+    /// seconds. It must not save. Its queries may not see the numbers of the last documents yet.
+    /// </param>
+    public DocumentBuilder<TContext, TEntity> Chain(Func<TEntity, TEntity?, TContext, CancellationToken, Task> link)
+    {
+        ArgumentNullException.ThrowIfNull(link);
+        _rule.Chain = (entity, previous, context, token) =>
+            previous is null or TEntity
+                ? link((TEntity)entity, (TEntity?)previous, (TContext)context, token)
+                : throw new InvalidOperationException(
+                    $"{typeof(TEntity).Name} shares its sequence with {previous.GetType().Name}. Call Chain() for a "
+                        + "base class of both."
+                );
+        return this;
+    }
+
     /// <summary>Runs a callback in the transaction that stores a number, for example to write to an outbox.</summary>
     /// <remarks>
     /// The callback's changes are saved with the number, exactly once. If the callback or the transaction fails, the
-    /// document stays pending, and the callback runs again later. It must therefore change nothing but the database.
+    /// sequence waits, and the callback runs again later. It must therefore change nothing but the database. The
+    /// callbacks of a sequence run one at a time across all instances, in the order of each counter's numbers.
     /// </remarks>
     /// <param name="callback">
     /// Receives a newly loaded entity with its number, the context that tracks it, and a token that is canceled after
     /// 30 seconds. It runs outside any HTTP request, and possibly in another process than the save. Other documents of
-    /// the database can share the context and the transaction.
+    /// the sequence can share the context and the transaction.
     /// </param>
     /// <returns>The same builder, for chaining.</returns>
     public DocumentBuilder<TContext, TEntity> OnNumbered(Func<TEntity, TContext, CancellationToken, Task> callback)

@@ -12,5 +12,7 @@ internal sealed class DocumentRule
 
     public Func<object, bool>? IsFinal { get; set; }
 
+    public Func<object, object?, DbContext, CancellationToken, Task>? Chain { get; set; }
+
     public Func<object, DbContext, CancellationToken, Task>? OnNumbered { get; set; }
 }

@@ -47,6 +47,7 @@ internal sealed class NumberingSettings(Type contextType)
                 combined.GetSequence ??= rule.GetSequence;
                 combined.GetOptions ??= rule.GetOptions;
                 combined.IsFinal ??= rule.IsFinal;
+                combined.Chain ??= rule.Chain;
                 combined.OnNumbered ??= rule.OnNumbered;
             }
         }

@@ -14,7 +14,8 @@ public static class OrdoNumberingServiceCollectionExtensions
     /// <remarks>
     /// The services must include an <see cref="IOrdoClient"/>. This method also adds a health check, which
     /// is named <c>ordo-numbering-Billing</c> for a context named <c>Billing</c>. It is degraded if a document is
-    /// rejected or has been pending for a minute. The meter <c>Ordo.EntityFrameworkCore</c> has the same data.
+    /// rejected, has failed, is not found after its commit, or has been pending for a minute.
+    /// The meter <c>Ordo.EntityFrameworkCore</c> has the same data.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Configures the documents.</param>

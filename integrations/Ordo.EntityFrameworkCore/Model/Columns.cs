@@ -7,13 +7,8 @@ internal static class Columns
     public const string Sequence = "NumberSequence";
     public const string Key = "NumberKey";
     public const string Timestamp = "NumberTimestamp";
-    public const string OpenRequests = "NumberOpenRequests";
     public const string Error = "NumberError";
     public const string Id = "NumberId";
 
-    /// <summary>The concurrency token. It is never 0 in the database.</summary>
-    public const string Version = "NumberVersion";
-
-    public static IReadOnlyList<string> All { get; } =
-    [State, Sequence, Key, Timestamp, OpenRequests, Error, Id, Version];
+    public static IReadOnlyList<string> All { get; } = [State, Sequence, Key, Timestamp, Error, Id];
 }

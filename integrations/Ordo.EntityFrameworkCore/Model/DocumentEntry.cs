@@ -15,30 +15,18 @@ internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
 
     public NumberingRecord Current => type.Read(entry.CurrentValues);
 
-    /// <summary>The idempotency key. A draft has none.</summary>
+    /// <summary>The idempotency key. An imported row has none.</summary>
     public Guid Key => (Guid)entry.CurrentValues[Columns.Key]!;
 
     /// <summary>Whether the entity was attached instead of loaded, so that its shadow properties are unknown.</summary>
-    public bool IsAttached => entry.State != EntityState.Added && entry.OriginalValues[Columns.Version] is 0L;
+    public bool IsAttached => entry.State != EntityState.Added && entry.OriginalValues[Columns.Timestamp] is 0L;
 
     /// <summary>Returns null if the entity is not a document.</summary>
     public static DocumentEntry? TryCreate(EntityEntry entry) =>
         DocumentType.Find(entry.Metadata) is { } type ? new DocumentEntry(entry, type) : null;
 
-    /// <summary>Sets the record for the next save, which succeeds only if the row still has its version.</summary>
-    /// <remarks>
-    /// Every save of a draft changes the version, because any property may decide on its sequence or make it final.
-    /// The version is random, because a counter would reach the same value again after a rollback. It comes from a
-    /// GUID, because copies of a process would get the same values from <see cref="Random"/>.
-    /// </remarks>
-    public void Write(NumberingRecord record)
-    {
-        var needsVersion = entry.State == EntityState.Added || record.IsDraft || record != Original;
-        type.Write(entry.CurrentValues, record);
-        entry.CurrentValues[Columns.Version] = needsVersion
-            ? BitConverter.ToInt64(Guid.NewGuid().ToByteArray())
-            : entry.OriginalValues[Columns.Version];
-    }
+    /// <summary>Sets the record for the next save, which succeeds only if the row still has its timestamp.</summary>
+    public void Write(NumberingRecord record) => type.Write(entry.CurrentValues, record);
 
     /// <summary>Gives a property the value that the database has, without making it an unsaved change.</summary>
     public void SetStoredValue(string name, object? value)

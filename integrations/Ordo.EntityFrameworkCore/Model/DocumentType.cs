@@ -57,7 +57,6 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
                 Sequence = EF.Property<string?>(entity, Columns.Sequence),
                 Key = EF.Property<Guid?>(entity, Columns.Key),
                 Timestamp = EF.Property<long>(entity, Columns.Timestamp),
-                OpenRequests = EF.Property<int>(entity, Columns.OpenRequests),
                 Error = EF.Property<string?>(entity, Columns.Error),
                 Id = EF.Property<long?>(entity, Columns.Id),
                 Number = EF.Property<string?>(entity, NumberProperty),
@@ -72,7 +71,6 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
             Sequence = (string?)values[Columns.Sequence],
             Key = (Guid?)values[Columns.Key],
             Timestamp = (long)values[Columns.Timestamp]!,
-            OpenRequests = (int)values[Columns.OpenRequests]!,
             Error = (string?)values[Columns.Error],
             Id = (long?)values[Columns.Id],
             Number = values[NumberProperty] is string { Length: > 0 } number ? number : null,
@@ -86,7 +84,6 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
         values[Columns.Sequence] = record.Sequence;
         values[Columns.Key] = record.Key;
         values[Columns.Timestamp] = record.Timestamp;
-        values[Columns.OpenRequests] = record.OpenRequests;
         values[Columns.Error] = record.Error;
         values[Columns.Id] = record.Id;
         values[NumberProperty] = record.Number;

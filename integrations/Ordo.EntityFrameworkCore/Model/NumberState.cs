@@ -9,7 +9,7 @@ public enum NumberState
     /// <summary>The document is final, and waits for its number. Failed attempts are retried automatically.</summary>
     Pending = 1,
 
-    /// <summary>Ordo has rejected the document, for example in a closed year. It waits for a correction.</summary>
+    /// <summary>The document was rejected, for example in a closed year. It waits for a correction.</summary>
     Rejected = 2,
 
     /// <summary>The document has its number.</summary>

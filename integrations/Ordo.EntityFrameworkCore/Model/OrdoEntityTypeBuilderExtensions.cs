@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Ordo.EntityFrameworkCore;
 
@@ -11,10 +12,14 @@ public static class OrdoEntityTypeBuilderExtensions
     private const int MaxSequenceLength = 200;
     private const int MaxStateLength = 8;
 
+    /// <summary>A key has 36 characters and a separator.</summary>
+    private const int MaxKeysLength = 37 * DocumentStore.BatchSize;
+
     /// <summary>Makes this entity type and its subclasses documents, which get a number after their commit.</summary>
     /// <remarks>
     /// This adds shadow properties for the state of the numbering, and a unique index on the sequence and the number.
-    /// An existing database therefore needs a migration. Choose the sequence in <c>AddOrdoNumbering</c>.
+    /// It also adds the table of <see cref="NumberingBatch"/>. An existing database therefore needs a migration.
+    /// Choose the sequence in <c>AddOrdoNumbering</c>.
     /// </remarks>
     /// <param name="builder">An entity type that has its own class and a primary key.</param>
     /// <param name="number">The property that receives the number. It is null until then.</param>
@@ -73,14 +78,28 @@ public static class OrdoEntityTypeBuilderExtensions
         builder.Property<string?>(Columns.Error).HasMaxLength(NumberingRecord.MaxErrorLength);
         builder.Property<long?>(Columns.Id);
         AddRequired(builder, Columns.State, NumberState.Draft).HasConversion<string>().HasMaxLength(MaxStateLength);
-        AddRequired(builder, Columns.OpenRequests, 0);
-        AddRequired(builder, Columns.Timestamp, 0L).HasValueGeneratorFactory<AdditionOrderGeneratorFactory>();
-        AddRequired(builder, Columns.Version, 1L).IsConcurrencyToken();
+        AddRequired(builder, Columns.Timestamp, 1L)
+            .IsConcurrencyToken()
+            .HasValueGeneratorFactory<AdditionOrderGeneratorFactory>();
 
         builder.HasIndex(Columns.Sequence, numberName).IsUnique();
         builder.HasIndex(Columns.Key).IsUnique();
-        builder.HasIndex(Columns.State, Columns.Sequence, dateName);
+        string[] seriesName = series is null ? [] : [builder.Property(series).Metadata.Name];
+        builder.HasIndex([Columns.State, Columns.Sequence, .. seriesName, Columns.Timestamp]);
+        AddBatchTable((IConventionModel)entityType.Model);
         return builder;
+    }
+
+    /// <summary>The application's own configuration of the table takes precedence.</summary>
+    private static void AddBatchTable(IConventionModel model)
+    {
+        var batch = model.Builder.Entity(typeof(NumberingBatch), fromDataAnnotation: true)!;
+        batch.ToTable("OrdoBatches", fromDataAnnotation: true);
+        var sequence = batch.Metadata.GetProperty(nameof(NumberingBatch.Sequence));
+        batch.PrimaryKey([sequence], fromDataAnnotation: true);
+        ((IMutableProperty)sequence).SetMaxLength(MaxSequenceLength);
+        ((IMutableProperty)batch.Metadata.GetProperty(nameof(NumberingBatch.Keys))).SetMaxLength(MaxKeysLength);
+        ((IMutableProperty)batch.Metadata.GetProperty(nameof(NumberingBatch.Timestamp))).IsConcurrencyToken = true;
     }
 
     /// <summary>Adds a required property. Its default serves only rows that exist already or come from SQL.</summary>

@@ -53,8 +53,7 @@ internal static class RecordQueries
         {
             throw new InvalidOperationException(
                 $"Some documents of {context.GetType().Name} have a number but no sequence, so their numbers could be "
-                    + $"repeated. In those rows, set {Columns.Sequence} to the name of the sequence and "
-                    + $"{Columns.State} to '{NumberState.Numbered}'."
+                    + "repeated. Adopt them with PlanResumeAsync()."
             );
         }
     }

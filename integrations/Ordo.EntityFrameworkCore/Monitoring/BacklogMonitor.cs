@@ -8,6 +8,7 @@ namespace Ordo.EntityFrameworkCore;
 /// <summary>Measures the backlog of one context type, and reports it as a health check and as metrics.</summary>
 internal sealed partial class BacklogMonitor : IHealthCheck
 {
+    private const int MaxListedProblems = 10;
     private const string MeterName = "Ordo.EntityFrameworkCore";
 
     private static readonly TimeSpan MaxHealthyAge = TimeSpan.FromMinutes(1);
@@ -101,7 +102,7 @@ internal sealed partial class BacklogMonitor : IHealthCheck
             ["pendingAge"] = GetPendingAge(backlog),
             ["rejected"] = backlog.Count(NumberState.Rejected),
         };
-        var problems = string.Join(' ', FindProblems(backlog));
+        var problems = string.Join(' ', FindProblems(backlog).Take(MaxListedProblems));
         return Task.FromResult(
             problems.Length == 0
                 ? HealthCheckResult.Healthy(data: data)
@@ -116,26 +117,31 @@ internal sealed partial class BacklogMonitor : IHealthCheck
             yield return backlog.Failure;
         }
 
-        var age = GetPendingAge(backlog);
-        if (age > MaxHealthyAge && backlog.FindOldest(NumberState.Pending) is { } pending)
+        foreach (var problem in _numberer.Workers.Select(worker => worker.VisibilityProblem).OfType<string>())
         {
-            yield return $"A document of '{pending.Sequence}' has been pending for {age.TotalSeconds:F0} s.";
-            if (pending.Error is not null)
-            {
-                yield return pending.Error;
-            }
+            yield return problem;
         }
 
-        if (backlog.FindOldest(NumberState.Rejected) is { } rejected)
+        foreach (var group in backlog.Groups.OrderBy(group => (group.State, group.OldestTimestamp)))
         {
-            yield return $"A rejected document of '{rejected.Sequence}' needs a correction. {rejected.Error}";
+            var age = GetAge(group);
+            if (group.State == NumberState.Rejected)
+            {
+                yield return $"A rejected document of '{group.Sequence}' needs a correction. {group.Error}";
+            }
+            else if (age > MaxHealthyAge || group.Error is not null)
+            {
+                var seconds = age.TotalSeconds;
+                yield return $"A document of '{group.Sequence}' has been pending for {seconds:F0} s. {group.Error}";
+            }
         }
     }
 
     private TimeSpan GetPendingAge(Backlog backlog) =>
-        backlog.FindOldest(NumberState.Pending) is { } oldest
-            ? TimeSpan.FromMicroseconds(Math.Max(0, _numberer.Timestamps.Now - oldest.OldestTimestamp))
-            : TimeSpan.Zero;
+        backlog.FindOldest(NumberState.Pending) is { } oldest ? GetAge(oldest) : TimeSpan.Zero;
+
+    private TimeSpan GetAge(Backlog.Group group) =>
+        TimeSpan.FromMicroseconds(Math.Max(0, _numberer.Timestamps.Now - group.OldestTimestamp));
 
     private Backlog GetTotal()
     {

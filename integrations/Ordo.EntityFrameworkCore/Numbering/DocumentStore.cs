@@ -11,176 +11,96 @@ namespace Ordo.EntityFrameworkCore;
 /// The application's context cannot serve here. It may have unsaved changes, and the application uses or disposes of it
 /// as soon as it stops waiting for the numbers.
 /// </remarks>
-internal sealed class DocumentStore(
-    NumberingSettings settings,
-    AsyncServiceScope scope,
-    string tenant,
-    TimeProvider clock
-) : IAsyncDisposable
+internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScope scope, string tenant)
+    : IAsyncDisposable
 {
-    private const int MaxConflicts = 10;
+    public const int BatchSize = 200;
 
-    private static readonly TimeSpan CallbackTimeout = TimeSpan.FromSeconds(30);
-
-    private readonly Dictionary<Guid, DocumentEntry> _loaded = [];
     private readonly HashSet<object> _editedByCallbacks = new(ReferenceEqualityComparer.Instance);
     private DbContext? _context;
+    private bool _hasRunCallback;
 
     public string Tenant => tenant;
 
     public DbContext Context => _context ??= ResolveContext();
 
-    /// <summary>Receives each document that an update has covered, after the commit.</summary>
-    public Action<Guid, RowChange>? OnUpdated { get; set; }
+    /// <summary>Runs work without the context's execution strategy, which would forbid its transactions.</summary>
+    public Task RunWithoutRetriesAsync(Func<Task> work) => new SingleAttemptStrategy(Context).ExecuteAsync(work);
+
+    /// <summary>Returns the row of a sequence. If it is missing, the next write inserts it.</summary>
+    public async Task<NumberingBatch> LoadBatchAsync(string sequence, CancellationToken cancellationToken)
+    {
+        var batches = Context.Set<NumberingBatch>();
+        var batch = await batches
+            .IgnoreQueryFilters()
+            .AsTracking()
+            .SingleOrDefaultAsync(row => row.Sequence == sequence, cancellationToken)
+            .ConfigureAwait(false);
+        return batch ?? batches.Add(new NumberingBatch { Sequence = sequence }).Entity;
+    }
+
+    public Task<bool> IsCurrentAsync(NumberingBatch batch, CancellationToken cancellationToken) =>
+        Context
+            .Set<NumberingBatch>()
+            .IgnoreQueryFilters()
+            .AnyAsync(row => row.Sequence == batch.Sequence && row.Timestamp == batch.Timestamp, cancellationToken);
 
     /// <summary>Returns the documents that exist, in the order of the keys.</summary>
-    /// <remarks>The result can come from the previous call. If it is stale, an update conflicts.</remarks>
-    public async Task<List<DocumentEntry>> LoadAsync(IReadOnlyList<Guid> keys, CancellationToken cancellationToken)
+    public async Task<List<DocumentEntry>> LoadAsync(List<Guid> keys, CancellationToken cancellationToken)
     {
-        if (!keys.All(_loaded.ContainsKey))
+        if (keys.Count == 0)
         {
-            Clear();
-            foreach (var type in DocumentType.GetAll(Context.Model).TakeWhile(_ => _loaded.Count < keys.Count))
-            {
-                var entities = await type.QueryEntities(Context)
-                    .AsTracking()
+            return [];
+        }
+
+        return await QueryAsync(type =>
+                type.QueryEntities(Context)
                     .Where(entity => EF.Property<Guid?>(entity, Columns.Key) != null)
                     .Where(entity => keys.Contains(EF.Property<Guid?>(entity, Columns.Key)!.Value))
-                    .ToListAsync(cancellationToken)
-                    .ConfigureAwait(false);
-                foreach (var document in entities.Select(entity => new DocumentEntry(Context.Entry(entity), type)))
-                {
-                    _loaded[document.Key] = document;
-                }
-            }
-        }
-
-        return [.. keys.Where(_loaded.ContainsKey).Select(key => _loaded[key])];
+            )
+            .OrderBy(document => keys.IndexOf(document.Key))
+            .ToListAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 
-    /// <summary>Returns the stored records of those submissions that were committed and not corrected since.</summary>
-    /// <remarks>Even a committed transaction can lack some, because it may have rolled back to a savepoint.</remarks>
-    public async Task<List<NumberingRecord>> FindCommittedAsync(
-        IReadOnlyList<NumberingRecord> submitted,
+    /// <summary>Earlier dates come first, because a chronological sequence would otherwise move them.</summary>
+    public ValueTask<List<DocumentEntry>> LoadPendingAsync(string sequence, CancellationToken cancellationToken) =>
+        QueryAsync(type =>
+                QueryInState(type, sequence, NumberState.Pending)
+                    .OrderBy(entity => EF.Property<DateOnly?>(entity, type.DateProperty))
+                    .ThenBy(entity => EF.Property<long>(entity, Columns.Timestamp))
+                    .Take(BatchSize)
+            )
+            .OrderBy(document => (document.Original.Date, document.Original.Timestamp))
+            .Take(BatchSize)
+            .ToListAsync(cancellationToken);
+
+    /// <summary>Returns the document of a series whose number was stored last, in one period or in any.</summary>
+    public ValueTask<DocumentEntry?> FindLastAsync(
+        string sequence,
+        string? series,
+        Period? period,
         CancellationToken cancellationToken
     )
     {
-        var submissions = submitted.Select(record => (record.Key, record.Timestamp)).ToHashSet();
-        var keys = submitted.Select(record => record.Key!.Value).Distinct().ToList();
-        var documents = await LoadAsync(keys, cancellationToken).ConfigureAwait(false);
-        var stored = documents.ConvertAll(document => document.Current);
-        return stored.FindAll(record => submissions.Contains((record.Key, record.Timestamp)));
-    }
+        return QueryAsync(QueryLast)
+            .MaxByAsync(document => document.Original.Timestamp, cancellationToken: cancellationToken);
 
-    /// <summary>
-    /// Applies a transition to some documents in one transaction, with the callbacks of those that get their number.
-    /// </summary>
-    /// <remarks>
-    /// The transition takes effect at most once. This method starts over after a concurrency conflict, but not after a
-    /// lost connection, when the transaction may have committed.
-    /// </remarks>
-    /// <returns>The records after the transition.</returns>
-    public async Task<List<NumberingRecord>> UpdateAsync(
-        IReadOnlyList<Guid> keys,
-        Func<NumberingRecord, NumberingRecord> transition,
-        CancellationToken cancellationToken
-    )
-    {
-        for (var conflictCount = 0; ; conflictCount++)
+        IQueryable<object> QueryLast(DocumentType type)
         {
-            try
+            var rows = QueryInState(type, sequence, NumberState.Numbered);
+            if (type.SeriesProperty is { } property)
             {
-                var documents = await LoadAsync(keys, cancellationToken).ConfigureAwait(false);
-                var earlierValues = documents.ToDictionary(document => document.Key, RowChange.Capture);
-                var updated = await new SingleAttemptStrategy(Context)
-                    .ExecuteAsync(token => CommitAsync(documents, transition, token), cancellationToken)
-                    .ConfigureAwait(false);
-                foreach (var document in updated)
-                {
-                    var isComplete =
-                        !_editedByCallbacks.Contains(document.Entry.Entity) || RowChange.CanCaptureAll(document);
-                    var change = new RowChange(earlierValues[document.Key], RowChange.Capture(document), isComplete);
-                    OnUpdated?.Invoke(document.Key, change);
-                }
-
-                return updated.ConvertAll(document => document.Current);
-            }
-            catch (Exception error)
-            {
-                Clear();
-                if (error is not DbUpdateConcurrencyException || conflictCount == MaxConflicts)
-                {
-                    throw;
-                }
-            }
-        }
-    }
-
-    /// <summary>The scope owns the context. A second disposal would reset a pooled one for its next user.</summary>
-    public ValueTask DisposeAsync() => scope.DisposeAsync();
-
-    private async Task<List<DocumentEntry>> CommitAsync(
-        List<DocumentEntry> documents,
-        Func<NumberingRecord, NumberingRecord> transition,
-        CancellationToken cancellationToken
-    )
-    {
-        HashSet<Guid> callbackKeys = [];
-        foreach (var document in documents)
-        {
-            var before = document.Current;
-            var after = transition(before);
-            document.Write(after);
-            if (before.Number != after.Number && settings.GetRule(document.Entry.Entity).OnNumbered is not null)
-            {
-                callbackKeys.Add(document.Key);
-            }
-        }
-
-        if (callbackKeys.Count == 0 && documents.Count <= 1)
-        {
-            await WriteRecordsAsync(cancellationToken).ConfigureAwait(false);
-            return documents;
-        }
-
-        var transaction = await Context.Database.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
-        await using var disposal = transaction.ConfigureAwait(false);
-
-        // Write first, so that a process that loses the race for a document does not run its callback.
-        await WriteRecordsAsync(cancellationToken).ConfigureAwait(false);
-        if (callbackKeys.Count > 0)
-        {
-            // The rows are locked now. Read them again, because they may have been edited during the requests.
-            var keys = documents.ConvertAll(document => document.Key);
-            Clear();
-            documents = await LoadAsync(keys, cancellationToken).ConfigureAwait(false);
-            foreach (var document in documents.FindAll(document => callbackKeys.Contains(document.Key)))
-            {
-                await RunCallbackAsync(document.Entry.Entity, cancellationToken).ConfigureAwait(false);
+                rows = rows.Where(entity => EF.Property<string?>(entity, property) == series);
             }
 
-            // If a callback has caught an SQL error, PostgreSQL silently turns the commit into a rollback. A query
-            // fails instead.
-            await Context.AnyRecordAsync(row => row.Key == keys[0], cancellationToken).ConfigureAwait(false);
-        }
+            if (period is not null)
+            {
+                rows = rows.Where(entity => EF.Property<DateOnly?>(entity, type.DateProperty) >= period.First)
+                    .Where(entity => EF.Property<DateOnly?>(entity, type.DateProperty) <= period.Last);
+            }
 
-        await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
-        return documents;
-    }
-
-    /// <summary>Runs one callback and saves its changes, so that the queries of the next one see them.</summary>
-    private async Task RunCallbackAsync(object entity, CancellationToken cancellationToken)
-    {
-        using var timeout = new CancellationTokenSource(CallbackTimeout, clock);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        Context.Database.AutoSavepointsEnabled = true;
-        await settings.GetRule(entity).OnNumbered!(entity, Context, linked.Token).ConfigureAwait(false);
-        Context.ChangeTracker.DetectChanges();
-        if (Context.ChangeTracker.HasChanges())
-        {
-            // A failure rolls back the whole transaction, so a savepoint would only cost round trips.
-            Context.Database.AutoSavepointsEnabled = false;
-            await Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+            return rows.OrderByDescending(entity => EF.Property<long>(entity, Columns.Timestamp)).Take(1);
         }
     }
 
@@ -188,12 +108,70 @@ internal sealed class DocumentStore(
     /// Writes the tracked changes without <c>SaveChanges</c>. The application's overrides and interceptors of that
     /// method often expect a current user, or forbid any change to a final document.
     /// </summary>
-    private async Task WriteRecordsAsync(CancellationToken cancellationToken)
+    public async Task WriteAsync(CancellationToken cancellationToken)
     {
+        // A failure rolls back the whole transaction, so a savepoint would only cost round trips.
+        Context.Database.AutoSavepointsEnabled = false;
+        Context.ChangeTracker.DetectChanges();
         var entries = Context.GetService<IUpdateAdapterFactory>().Create().GetEntriesToSave();
-        await Context.GetService<IDatabase>().SaveChangesAsync(entries, cancellationToken).ConfigureAwait(false);
-        Context.ChangeTracker.AcceptAllChanges();
+        if (entries.Count > 0)
+        {
+            await Context.GetService<IDatabase>().SaveChangesAsync(entries, cancellationToken).ConfigureAwait(false);
+            Context.ChangeTracker.AcceptAllChanges();
+        }
     }
+
+    /// <summary>Runs a callback whose queries see all changes so far, and saves its own changes.</summary>
+    public async Task RunCallbackAsync(Func<Task> callback, CancellationToken cancellationToken)
+    {
+        await WriteAsync(cancellationToken).ConfigureAwait(false);
+        _hasRunCallback = true;
+        Context.Database.AutoSavepointsEnabled = true;
+        await callback().ConfigureAwait(false);
+        Context.ChangeTracker.DetectChanges();
+        if (Context.ChangeTracker.HasChanges())
+        {
+            Context.Database.AutoSavepointsEnabled = false;
+            await Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task CommitAsync(IDbContextTransaction transaction, CancellationToken cancellationToken)
+    {
+        await WriteAsync(cancellationToken).ConfigureAwait(false);
+        if (_hasRunCallback)
+        {
+            // If a callback has caught an SQL error, PostgreSQL silently turns the commit into a rollback. A query
+            // fails instead.
+            await Context.Set<NumberingBatch>().AnyAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns whether the application's functions may have changed a document.</summary>
+    public bool MayBeEdited(DocumentEntry document) =>
+        settings.GetRule(document.Entry.Entity).Chain is not null || _editedByCallbacks.Contains(document.Entry.Entity);
+
+    /// <summary>Forgets all loaded rows and unwritten changes.</summary>
+    public void Clear() => _context?.ChangeTracker.Clear();
+
+    /// <summary>The scope owns the context. A second disposal would reset a pooled one for its next user.</summary>
+    public ValueTask DisposeAsync() => scope.DisposeAsync();
+
+    private IQueryable<object> QueryInState(DocumentType type, string sequence, NumberState state) =>
+        type.QueryEntities(Context)
+            .WhereNumberState(state)
+            .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == sequence);
+
+    public IAsyncEnumerable<DocumentEntry> QueryAsync(Func<DocumentType, IQueryable<object>> query) =>
+        DocumentType
+            .GetAll(Context.Model)
+            .ToAsyncEnumerable()
+            .SelectMany(
+                type => query(type).AsTracking().AsAsyncEnumerable(),
+                (type, entity) => new DocumentEntry(Context.Entry(entity), type)
+            );
 
     private DbContext ResolveContext()
     {
@@ -201,13 +179,6 @@ internal sealed class DocumentStore(
         context.SavingChanges += (_, _) =>
             _editedByCallbacks.UnionWith(ChangedDocuments.Find(context).Select(document => document.Entry.Entity));
         return context;
-    }
-
-    private void Clear()
-    {
-        _loaded.Clear();
-        _editedByCallbacks.Clear();
-        _context?.ChangeTracker.Clear();
     }
 
     /// <summary>Suspends the context's own execution strategy, as any enclosing strategy does.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
@@ -5,6 +6,8 @@ namespace Ordo.EntityFrameworkCore;
 /// <summary>Requests the number of a pending document, and classifies the failures.</summary>
 internal static class NumberRequest
 {
+    private const int MaxReferenceLength = 100;
+
     /// <summary>Returns the handle for a record's sequence and series.</summary>
     /// <exception cref="ArgumentException">The name or the series is invalid.</exception>
     public static ISequence GetSequence(IOrdoClient client, NumberingRecord record)
@@ -14,27 +17,21 @@ internal static class NumberRequest
     }
 
     /// <summary>Queues the request before it returns, so consecutive calls are pipelined in their order.</summary>
+    /// <exception cref="OrdoException">The outcome is unknown, or the whole sequence has a problem.</exception>
     public static async Task<RequestOutcome> SendAsync(
         IOrdoClient client,
-        NumberingRecord record,
+        DocumentEntry document,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            return await IssueAsync(client, record, cancellationToken).ConfigureAwait(false);
+            return await IssueAsync(client, document.Original, GetReference(document), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (Exception error) when (IsCausedByDocument(error))
         {
             return new RequestOutcome.Rejected(error.Message);
-        }
-        catch (OrdoException error) when (error is OrdoRejectedException or OrdoUnavailableException)
-        {
-            return new RequestOutcome.Postponed(error.Message);
-        }
-        catch (OrdoOutcomeUnknownException error)
-        {
-            return new RequestOutcome.Unresolved(error.Message);
         }
     }
 
@@ -50,9 +47,28 @@ internal static class NumberRequest
                         or OrdoErrorCode.NumberVoided,
                 };
 
+    /// <summary>Returns the primary key as the database stores it, or null if that is no valid reference.</summary>
+    private static string? GetReference(DocumentEntry document)
+    {
+        var entry = document.Entry;
+        var parts = entry
+            .Metadata.FindPrimaryKey()!
+            .Properties.Select(property =>
+            {
+                var value = entry.CurrentValues[property];
+                value = property.GetValueConverter()?.ConvertToProvider(value) ?? value;
+                return value is byte[] bytes
+                    ? Convert.ToHexString(bytes)
+                    : Convert.ToString(value, CultureInfo.InvariantCulture);
+            });
+        var text = string.Join(',', parts).ReplaceLineEndings(" ").Trim();
+        return text.Length is > 0 and <= MaxReferenceLength && !text.Any(char.IsControl) ? text : null;
+    }
+
     private static async Task<RequestOutcome> IssueAsync(
         IOrdoClient client,
         NumberingRecord record,
+        string? reference,
         CancellationToken cancellationToken
     )
     {
@@ -61,13 +77,13 @@ internal static class NumberRequest
         try
         {
             var number = await sequence
-                .NextNumberAsync(record.Date.GetValueOrDefault(), key, cancellationToken: cancellationToken)
+                .NextNumberAsync(record.Date.GetValueOrDefault(), key, reference, cancellationToken)
                 .ConfigureAwait(false);
-            return new RequestOutcome.Issued(number);
+            return new RequestOutcome.Issued(number, number.Replayed);
         }
         catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.KeyReused)
         {
-            // No other document has this key, so a request from before a correction has succeeded.
+            // No other document has this key, so a request from before a correction or a restore has succeeded.
             var earlier = await sequence
                 .GetIdempotencyKeyAsync(key, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
@@ -78,14 +94,14 @@ internal static class NumberRequest
 
             return earlier.Voided is true
                 ? new RequestOutcome.Rejected($"The number {number} was issued for this document, but it is void.")
-                : new RequestOutcome.Issued(number);
+                : new RequestOutcome.Issued(number, IsReplayed: true);
         }
         catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.FormatMismatch)
         {
             // The document is not the cause if an admin has recreated the sequence without a format.
             var info = await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             return info?.Register is null
-                ? new RequestOutcome.Postponed(error.Message)
+                ? throw new InvalidOperationException(error.Message, error)
                 : new RequestOutcome.Rejected(error.Message);
         }
     }

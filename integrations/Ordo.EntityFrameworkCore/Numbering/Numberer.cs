@@ -5,7 +5,7 @@ using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>Starts the numbering work of one context type, and holds the state that its runs share.</summary>
+/// <summary>Starts the numbering work of one context type, and holds the state that its workers share.</summary>
 internal sealed partial class Numberer(
     NumberingSettings settings,
     IOrdoClient client,
@@ -17,17 +17,19 @@ internal sealed partial class Numberer(
     /// <summary>Limits the batches of all tenants together, because tenants can share a connection pool.</summary>
     private const int MaxConcurrentBatches = 32;
 
-    private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(30);
-
 #pragma warning disable CA2213 // Neither has a timer or a wait handle, and a run can outlive the disposal.
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _batchSlots = new(MaxConcurrentBatches);
 #pragma warning restore CA2213
-    private readonly ConcurrentDictionary<string, CommitQueue> _queuesByTenant = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Tenant, string Sequence), SequenceWorker> _workers = new();
 
     public NumberingSettings Settings => settings;
 
     public IOrdoClient Client => client;
+
+    public TimeProvider Clock => clock;
+
+    public IEnumerable<SequenceWorker> Workers => _workers.Values;
 
     public Timestamps Timestamps { get; } = new(clock);
 
@@ -35,7 +37,7 @@ internal sealed partial class Numberer(
 
     public CommitWait CommitWait { get; } = new(settings.MaxWait);
 
-    public DocumentStore OpenStore(string tenant) => new(settings, scopes.CreateAsyncScope(), tenant, clock);
+    public DocumentStore OpenStore(string tenant) => new(settings, scopes.CreateAsyncScope(), tenant);
 
     public async Task<List<string>> ListTenantsAsync(CancellationToken cancellationToken)
     {
@@ -49,35 +51,28 @@ internal sealed partial class Numberer(
         }
     }
 
-    /// <summary>Starts numbering the documents of a transaction that has committed.</summary>
-    public QueuedCommit Enqueue(string tenant, IReadOnlyList<NumberingRecord> submitted)
+    public SequenceWorker GetWorker(string tenant, string sequence) =>
+        _workers.GetOrAdd((tenant, sequence), key => new SequenceWorker(
+            this,
+            key.Tenant,
+            key.Sequence,
+            logger,
+            _stopping.Token
+        ));
+
+    /// <summary>Runs work with a new context of a tenant.</summary>
+    public async Task UseStoreAsync(string tenant, Func<DocumentStore, Task> work)
     {
-        var commit = new QueuedCommit(submitted);
-        _queuesByTenant.GetOrAdd(tenant, CreateQueue).Enqueue(commit);
-        return commit;
-
-        CommitQueue CreateQueue(string name) => new(batch => NumberBatchAsync(name, batch));
-    }
-
-    /// <summary>Numbers the overdue documents of a sequence. The task never fails.</summary>
-    public Task NumberOverdueAsync(string tenant, string sequence) =>
-        RunInBackgroundAsync(tenant, store => CreateRun(store).NumberOverdueAsync(sequence));
-
-    /// <summary>Returns whether another connection sees a submission, which proves that it was committed.</summary>
-    /// <remarks>False proves nothing, because the database may be down, or the commit may still be running.</remarks>
-    public async Task<bool> IsCommittedAsync(string tenant, IReadOnlyList<NumberingRecord> submitted)
-    {
-        var isCommitted = false;
-        await RunInBackgroundAsync(tenant, SearchAsync).ConfigureAwait(false);
-        return isCommitted;
-
-        async Task SearchAsync(DocumentStore store)
+        await _batchSlots.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        try
         {
-            using var timeout = new CancellationTokenSource(ConfirmationTimeout);
-            foreach (var batch in submitted.Chunk(NumberingRun.BatchSize).TakeWhile(_ => !isCommitted))
-            {
-                isCommitted = await store.FindCommittedAsync(batch, timeout.Token).ConfigureAwait(false) is not [];
-            }
+            var store = OpenStore(tenant);
+            await using var disposal = store.ConfigureAwait(false);
+            await store.RunWithoutRetriesAsync(() => work(store)).ConfigureAwait(false);
+        }
+        finally
+        {
+            _batchSlots.Release();
         }
     }
 
@@ -85,48 +80,4 @@ internal sealed partial class Numberer(
 
     [LoggerMessage(LogLevel.Error, "Failed to copy the stored values to the entity with the key {Key}. Reload it.")]
     public partial void LogEntityNotUpdated(Exception error, Guid key);
-
-    private NumberingRun CreateRun(DocumentStore store) => new(this, store, logger, _stopping.Token);
-
-    private async Task NumberBatchAsync(string tenant, IReadOnlyList<QueuedCommit> batch)
-    {
-        await _batchSlots.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-        await RunInBackgroundAsync(tenant, store => CreateRun(store).NumberCommitsAsync(batch)).ConfigureAwait(false);
-        _batchSlots.Release();
-    }
-
-    /// <summary>
-    /// Runs work on the thread pool, and logs its failure. The work does not inherit the caller's ambient transaction,
-    /// execution strategy or HTTP request, so it behaves in the same way after a commit as after a restart.
-    /// </summary>
-    private Task RunInBackgroundAsync(string tenant, Func<DocumentStore, Task> work)
-    {
-        using (ExecutionContext.SuppressFlow())
-        {
-            return Task.Run(RunAsync, CancellationToken.None);
-        }
-
-        async Task RunAsync()
-        {
-            CommitWait.DisableInCurrentFlow();
-            try
-            {
-                var store = OpenStore(tenant);
-                await using (store.ConfigureAwait(false))
-                {
-                    await work(store).ConfigureAwait(false);
-                }
-            }
-            catch (Exception error)
-            {
-                if (!_stopping.IsCancellationRequested)
-                {
-                    LogInterrupted(error, settings.Describe(tenant));
-                }
-            }
-        }
-    }
-
-    [LoggerMessage(LogLevel.Warning, "Numbering in {Database} was interrupted. Pending documents will be retried.")]
-    private partial void LogInterrupted(Exception error, string database);
 }

@@ -5,20 +5,15 @@ using Microsoft.Extensions.Hosting;
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>Finishes the documents that a crash or an outage has left pending. Every instance can run it.</summary>
-/// <remarks>An unreachable database or a locked row occupies one worker, and the others continue.</remarks>
+/// <remarks>An unreachable database occupies one worker, and the others continue.</remarks>
 internal sealed class RecoveryService(Numberer numberer, BacklogMonitor monitor, TimeProvider clock) : BackgroundService
 {
     private readonly WorkQueue<string> _tenants = new();
-    private readonly WorkQueue<(string Tenant, string Name)> _sequences = new();
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
             PollAsync(stoppingToken),
-            _tenants.RunAsync(tenant => FindPendingSequencesAsync(tenant, stoppingToken), stoppingToken),
-            _sequences.RunAsync(
-                sequence => numberer.NumberOverdueAsync(sequence.Tenant, sequence.Name).WaitAsync(stoppingToken),
-                stoppingToken
-            )
+            _tenants.RunAsync(tenant => FindPendingSequencesAsync(tenant, stoppingToken), stoppingToken)
         );
 
     private async Task PollAsync(CancellationToken cancellationToken)
@@ -44,7 +39,7 @@ internal sealed class RecoveryService(Numberer numberer, BacklogMonitor monitor,
         // The random order spreads several instances over different sequences.
         foreach (var sequence in backlog.PendingSequences.Shuffle())
         {
-            _sequences.Add((tenant, sequence));
+            numberer.GetWorker(tenant, sequence).Wake();
         }
     }
 

@@ -2,20 +2,13 @@ using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>What became of one request for a document's number.</summary>
+/// <summary>The definite outcome of the request for a document's number.</summary>
 internal abstract record RequestOutcome
 {
-    /// <summary>Ordo has issued a number for the document's key, now or earlier.</summary>
-    public sealed record Issued(DocumentNumber Number) : RequestOutcome;
+    /// <param name="IsReplayed">Whether an earlier request with the document's key has issued the number.</param>
+    public sealed record Issued(DocumentNumber Number, bool IsReplayed) : RequestOutcome;
 
-    public abstract record Failed(string Reason) : RequestOutcome;
-
-    /// <summary>The request had no effect, and the cause lies in this document.</summary>
-    public sealed record Rejected(string Reason) : Failed(Reason);
-
-    /// <summary>The request had no effect, and the cause affects the whole sequence until it is fixed.</summary>
-    public sealed record Postponed(string Reason) : Failed(Reason);
-
-    /// <summary>The request may have issued a number that is not stored.</summary>
-    public sealed record Unresolved(string Reason) : Failed(Reason);
+    /// <summary>The cause lies in this document, so the others continue.</summary>
+    /// <param name="OutOfOrderId">The ID that was issued, if the only problem is its order.</param>
+    public sealed record Rejected(string Reason, long? OutOfOrderId = null) : RequestOutcome;
 }

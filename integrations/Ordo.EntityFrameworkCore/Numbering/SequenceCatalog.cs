@@ -19,34 +19,47 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
     /// <summary>A check counts only while its register is still the cached one.</summary>
     private readonly ConcurrentDictionary<Counter, RegisterInfo> _checkedCounters = new();
 
-    /// <summary>Returns false for a sequence that has not been prepared.</summary>
-    public bool IsChronological(string sequence) => _registers.GetValueOrDefault(sequence) is { Chronological: true };
-
     /// <summary>Makes the next use check a sequence again, because an admin may delete and recreate it.</summary>
     public void Forget(string sequence) => _registers.TryRemove(sequence, out _);
 
-    /// <summary>Prepares the sequence of a pending document.</summary>
-    /// <returns>Null, or the reason why the counter of the document's period and series must not be used.</returns>
-    /// <exception cref="InvalidOperationException">The sequence is missing or cannot be checked.</exception>
+    /// <summary>Prepares the sequence of a batch, and returns its register.</summary>
+    /// <exception cref="InvalidOperationException">The sequence is missing, or would repeat a number.</exception>
     /// <exception cref="OrdoException">Ordo could not read or create the sequence.</exception>
-    public async Task<string?> PrepareAsync(
+    public async Task<RegisterInfo> PrepareAsync(
+        DocumentStore store,
+        List<DocumentEntry> documents,
+        CancellationToken cancellationToken
+    )
+    {
+        var records = documents.ConvertAll(document => document.Original);
+        var name = records[0].Sequence!;
+        if (!_registers.TryGetValue(name, out var register))
+        {
+            register = await GetRegisterAsync(store, records[0], cancellationToken).ConfigureAwait(false);
+            register = _registers.GetOrAdd(name, register);
+        }
+
+        foreach (var record in records.DistinctBy(record => (record.Series, record.Date)))
+        {
+            await CheckCounterAsync(store, record, register, cancellationToken).ConfigureAwait(false);
+        }
+
+        return register;
+    }
+
+    private async Task CheckCounterAsync(
         DocumentStore store,
         NumberingRecord record,
+        RegisterInfo register,
         CancellationToken cancellationToken
     )
     {
         var name = record.Sequence!;
-        if (!_registers.TryGetValue(name, out var register))
-        {
-            register = await GetRegisterAsync(store, record, cancellationToken).ConfigureAwait(false);
-            register = _registers.GetOrAdd(name, register);
-        }
-
         var period = Period.Containing(record.Date!.Value, register);
         var counter = new Counter(store.Tenant, name, record.Series, period);
         if (ReferenceEquals(_checkedCounters.GetValueOrDefault(counter), register))
         {
-            return null;
+            return;
         }
 
         await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
@@ -58,13 +71,15 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             .ConfigureAwait(false);
         if (await PreviewNumberAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
         {
-            return null;
+            return;
         }
 
         if (next.Date > period.Last)
         {
             // A chronological sequence will move the document to another counter.
-            return await PrepareAsync(store, record with { Date = next.Date }, cancellationToken).ConfigureAwait(false);
+            await CheckCounterAsync(store, record with { Date = next.Date }, register, cancellationToken)
+                .ConfigureAwait(false);
+            return;
         }
 
         // The unique index cannot replace this check. Ordo would already have bound the key to the repeated number.
@@ -73,9 +88,10 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             || await IsBehindImportAsync(store, counter, next, cancellationToken).ConfigureAwait(false)
         )
         {
-            return $"The sequence '{name}' would issue {next.Number}, but the database already has that "
-                + "number or a later one. Connect to the original cluster, or run 'ordo seq advance' with the "
-                + "highest number of each period and series.";
+            throw new InvalidOperationException(
+                $"The sequence '{name}' would issue {next.Number}, but the database already has that number or a later "
+                    + "one. Connect to the original cluster, or raise the counters with PlanResumeAsync()."
+            );
         }
 
         if (_checkedCounters.Count >= MaxCachedCounters)
@@ -84,7 +100,6 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         }
 
         _checkedCounters[counter] = register;
-        return null;
     }
 
     /// <summary>Imported rows have no ID. They reveal only an unused counter, or the very same number.</summary>
@@ -123,8 +138,8 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         {
             throw new InvalidOperationException(
                 $"The database has numbers of the sequence '{sequence.Name}', but Ordo does not have that sequence. "
-                    + "Connect to the original cluster, or restore it. To continue imported numbers, create the "
-                    + "sequence and run 'ordo seq advance'."
+                    + "Connect to the original cluster, or restore it. To continue imported numbers, use "
+                    + "PlanResumeAsync()."
             );
         }
 

@@ -11,6 +11,18 @@ public sealed record Discrepancy
 
     /// <summary>Gets what reconciliation found.</summary>
     public required DiscrepancyKind Kind { get; init; }
+
+    /// <summary>
+    /// Gets the first tenant that sees the document. For a missing document, it is the only tenant that has others of
+    /// the sequence. It is null if there is no such tenant, and without <c>UseTenants</c>.
+    /// </summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>Gets the register's reference, which is the primary key that the document had, or null.</summary>
+    public string? Reference { get; init; }
+
+    /// <summary>Gets the key for which Ordo has issued the number, or null.</summary>
+    public string? IdempotencyKey { get; init; }
 }
 
 /// <summary>The ways in which a register and the database can disagree.</summary>
@@ -29,4 +41,10 @@ public enum DiscrepancyKind
 
     /// <summary>Ordo has issued the number for another document than the one that has it.</summary>
     KeyMismatch = 3,
+
+    /// <summary>A restore has made the document a draft again. Finalize it, and do not void its number.</summary>
+    IssuedForDraft = 4,
+
+    /// <summary>Ordo has issued the number for a rejected document. Retry the document, or void the number.</summary>
+    IssuedForRejected = 5,
 }

@@ -1,11 +1,12 @@
+using Ordo.Client;
 using Ordo.EntityFrameworkCore;
 
 namespace Microsoft.EntityFrameworkCore;
 
-/// <summary>Compares the numbers in a database with Ordo, and exports them after a restore.</summary>
+/// <summary>Compares the numbers in a database with Ordo, and repairs either side after a restore.</summary>
 public static class OrdoReconciliationExtensions
 {
-    /// <summary>Compares the context's documents with Ordo's registers, in both directions.</summary>
+    /// <summary>Compares the documents of all tenants with Ordo's registers, in both directions.</summary>
     /// <remarks>
     /// The call changes nothing, and can run while documents are saved. It ignores query filters, and reads both
     /// sides in batches. Trimmed numbers are not compared. A skipped number may have a document, but needs none.
@@ -18,9 +19,9 @@ public static class OrdoReconciliationExtensions
     /// <param name="cancellationToken">Cancels the comparison.</param>
     /// <returns>The discrepancies, ordered by sequence and number.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The context has no documents or is in a transaction, or a row has a number but no sequence.
+    /// The context has no documents or tenants, it is in a transaction, or a row has a number but no sequence.
     /// </exception>
-    /// <exception cref="Ordo.Client.OrdoException">A register could not be read.</exception>
+    /// <exception cref="OrdoException">A register could not be read.</exception>
     public static async Task<IReadOnlyList<Discrepancy>> ReconcileNumbersAsync(
         this DbContext context,
         IEnumerable<string>? sequences = null,
@@ -35,35 +36,86 @@ public static class OrdoReconciliationExtensions
             );
         }
 
-        var client = OrdoOptionsExtension.GetNumberer(context).Client;
-        await context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
-        sequences ??= await context
-            .QueryRecordsAsync(rows => rows.Where(row => row.Sequence != null).Select(row => row.Sequence!).Distinct())
-            .ToListAsync(cancellationToken)
-            .ConfigureAwait(false);
-
-        List<Discrepancy> discrepancies = [];
-        foreach (var name in new SortedSet<string>(sequences, StringComparer.Ordinal))
-        {
-            var reconciler = new SequenceReconciler(context, client.GetSequence(name), cancellationToken);
-            var found = await reconciler.RunAsync().ConfigureAwait(false);
-            discrepancies.AddRange(found.OrderBy(discrepancy => discrepancy.Number, StringComparer.Ordinal));
-        }
-
-        return discrepancies;
+        var reconciler = new Reconciler(OrdoOptionsExtension.GetNumberer(context), cancellationToken);
+        return await reconciler.RunAsync(sequences).ConfigureAwait(false);
     }
 
-    /// <summary>Writes all numbers in the database as the file for <c>ordo seq resume --used</c>.</summary>
+    /// <summary>Adds a document that the database has lost. Saving it as final gives it its earlier number.</summary>
+    /// <param name="context">A context of the document's tenant.</param>
+    /// <param name="document">A new entity without a number. It gets its date and series from the register.</param>
+    /// <param name="discrepancy">A discrepancy of the kind <see cref="DiscrepancyKind.MissingInDatabase"/>.</param>
+    /// <exception cref="ArgumentException">
+    /// The discrepancy has another kind or lacks a document's key, or the document belongs to another sequence.
+    /// </exception>
+    public static void AddWithLostNumber(this DbContext context, object document, Discrepancy discrepancy)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(document);
+        ArgumentNullException.ThrowIfNull(discrepancy);
+        var hasKey = Guid.TryParse(discrepancy.IdempotencyKey, out var key) && discrepancy.IdempotencyKey == $"{key}";
+        if (!hasKey || discrepancy.Kind != DiscrepancyKind.MissingInDatabase)
+        {
+            throw new ArgumentException(
+                $"{discrepancy.Number} is not the number of a lost document. Pass a discrepancy of the kind "
+                    + "MissingInDatabase, whose idempotency key this package has created.",
+                nameof(discrepancy)
+            );
+        }
+
+        var rule = OrdoOptionsExtension.GetNumberer(context).Settings.GetRule(document);
+        var sequence = rule.GetSequence!(document, context);
+        if (sequence != discrepancy.Sequence)
+        {
+            throw new ArgumentException(
+                $"The document belongs to '{sequence}', but {discrepancy.Number} is a number of "
+                    + $"'{discrepancy.Sequence}'. Check the document and the context's tenant.",
+                nameof(document)
+            );
+        }
+
+        context.Add(document).CurrentValues[Columns.Key] = key;
+    }
+
+    /// <summary>Plans how Ordo continues the numbers of all tenants, after its restore or in an old table.</summary>
     /// <remarks>
-    /// The call needs no connection to Ordo, and ignores query filters. It writes CSV rows of <c>sequence,number</c>
-    /// without a header, so several contexts can write to the same file.
+    /// The call changes nothing. First stop whatever else issues these numbers, such as the old cluster. If another
+    /// context type shares a sequence, use <see cref="ExportUsedNumbersAsync"/> and resume with the numbers of both.
+    /// </remarks>
+    /// <param name="context">A context of any tenant.</param>
+    /// <param name="options">The options. By default, <c>CreateWith</c> defines the missing sequences.</param>
+    /// <param name="isLegacy">
+    /// Selects imported numbers that Ordo can never issue, such as those in an earlier format. They are adopted, but
+    /// raise no counter. Any other number that does not fit its format is an error.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the planning.</param>
+    /// <returns>The plan. Read it before you apply it, because a counter cannot be lowered again.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The context has no tenants, or an imported row has a duplicate number or an ambiguous sequence.
+    /// </exception>
+    /// <exception cref="OrdoException">Ordo could not check the numbers.</exception>
+    public static Task<NumberingResumePlan> PlanResumeAsync(
+        this DbContext context,
+        ResumeOptions? options = null,
+        Func<UsedNumber, bool>? isLegacy = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var planner = new NumberingResumePlanner(OrdoOptionsExtension.GetNumberer(context), isLegacy);
+        return planner.PlanAsync(options ?? new ResumeOptions(), cancellationToken);
+    }
+
+    /// <summary>Writes the numbers of all tenants as the file for <c>ordo seq resume --used</c>.</summary>
+    /// <remarks>
+    /// The call needs no connection to Ordo, and ignores query filters. It writes CSV with the header
+    /// <c>sequence,number,tenant</c>. Several contexts can write to the same file.
     /// </remarks>
     /// <param name="context">The context.</param>
     /// <param name="writer">Receives the rows. It is flushed, but stays open.</param>
     /// <param name="cancellationToken">Cancels the export. Do not use an incomplete file.</param>
-    /// <returns>The number of rows.</returns>
+    /// <returns>The number of rows, without the header.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The context has no documents, or a row has a number but no sequence.
+    /// The context has no documents or tenants, or a row has a number but no sequence.
     /// </exception>
     public static async Task<long> ExportUsedNumbersAsync(
         this DbContext context,
@@ -73,22 +125,27 @@ public static class OrdoReconciliationExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(writer);
-        await context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
-        var numbers = context.QueryRecordsAsync(rows =>
-            rows.Where(row => row.Sequence != null && row.Number != null)
-                .Select(row => new { row.Sequence, row.Number })
-        );
         var count = 0L;
-        await foreach (var row in numbers.WithCancellation(cancellationToken).ConfigureAwait(false))
+        await writer.WriteAsync("sequence,number,tenant\n".AsMemory(), cancellationToken).ConfigureAwait(false);
+        var stores = OrdoOptionsExtension.GetNumberer(context).OpenEachTenantAsync(cancellationToken);
+        await foreach (var store in stores.ConfigureAwait(false))
         {
-            var escaped = row.Number!.Replace("\"", "\"\"", StringComparison.Ordinal);
-            await writer
-                .WriteAsync($"{row.Sequence},\"{escaped}\"\n".AsMemory(), cancellationToken)
-                .ConfigureAwait(false);
-            count++;
+            await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+            var numbers = store.Context.QueryRecordsAsync(rows =>
+                rows.Where(row => row.Sequence != null && row.Number != null)
+                    .Select(row => new { row.Sequence, row.Number })
+            );
+            await foreach (var row in numbers.WithCancellation(cancellationToken).ConfigureAwait(false))
+            {
+                var line = $"{row.Sequence},{Quote(row.Number!)},{Quote(store.Tenant)}\n";
+                await writer.WriteAsync(line.AsMemory(), cancellationToken).ConfigureAwait(false);
+                count++;
+            }
         }
 
         await writer.FlushAsync(cancellationToken).ConfigureAwait(false);
         return count;
     }
+
+    private static string Quote(string text) => '"' + text.Replace("\"", "\"\"", StringComparison.Ordinal) + '"';
 }

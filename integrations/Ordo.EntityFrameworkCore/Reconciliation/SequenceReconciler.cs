@@ -1,21 +1,26 @@
-using Microsoft.EntityFrameworkCore;
 using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>Compares the register of one sequence with the rows that name that sequence.</summary>
 /// <remarks>
-/// Each side is read in batches, which are looked up in the other side. A row commits before its number is requested,
-/// so a later query finds the row of every entry, at least as a pending one. Neither direction needs a grace period.
+/// Each side is read in batches, which are looked up in the other side. An entry counts as missing if no row has its
+/// number. <see cref="Reconciler"/> then looks for a row with its key.
 /// </remarks>
-internal sealed class SequenceReconciler(DbContext context, ISequence sequence, CancellationToken cancellationToken)
+internal sealed class SequenceReconciler(
+    List<DocumentStore> stores,
+    ISequence sequence,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>Each entry becomes a parameter of a query.</summary>
-    private const int EntriesPerBatch = 500;
+    public const int EntriesPerBatch = 500;
     private const int RowsPerBatch = 10_000;
 
-    private readonly HashSet<string> _numbersWithoutRow = new(StringComparer.Ordinal);
-    private readonly List<Discrepancy> _discrepancies = [];
+    private readonly Dictionary<string, RegisterEntry> _entriesWithoutRow = new(StringComparer.Ordinal);
+
+    /// <summary>Several tenants can see the same row, which is reported once.</summary>
+    private readonly Dictionary<NumberingRecord, Discrepancy> _discrepancies = [];
 
     /// <summary>
     /// The highest ID of each period and series that is known to be trimmed. All lower IDs are then trimmed too, so
@@ -34,36 +39,42 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
             await CheckEntriesAsync(entries).ConfigureAwait(false);
         }
 
-        // An imported number has no ID, and is older than the register.
-        var name = sequence.Name;
-        var rowBatches = context
-            .QueryRecordsAsync(rows =>
-                rows.Where(row => row.Sequence == name && row.Number != null && row.Id != null)
-                    .OrderByDescending(row => row.Id)
-            )
-            .Chunk(RowsPerBatch);
-        await foreach (var batch in rowBatches.WithCancellation(cancellationToken).ConfigureAwait(false))
+        foreach (var store in stores)
         {
-            await CheckRowsAsync(batch).ConfigureAwait(false);
+            // An imported number has no ID, and is older than the register.
+            var name = sequence.Name;
+            var rowBatches = store
+                .Context.QueryRecordsAsync(rows =>
+                    rows.Where(row => row.Sequence == name && row.Number != null && row.Id != null)
+                        .OrderByDescending(row => row.Id)
+                )
+                .Chunk(RowsPerBatch);
+            await foreach (var batch in rowBatches.WithCancellation(cancellationToken).ConfigureAwait(false))
+            {
+                await CheckRowsAsync(store.Tenant, batch).ConfigureAwait(false);
+            }
         }
 
-        foreach (var number in _numbersWithoutRow)
-        {
-            Report(number, DiscrepancyKind.MissingInDatabase);
-        }
-
-        return _discrepancies;
+        var tenant = stores is [var only] ? only.Tenant : null;
+        var missing = _entriesWithoutRow.Values.Select(entry =>
+            Describe(tenant, entry.Number, DiscrepancyKind.MissingInDatabase, entry)
+        );
+        return [.. _discrepancies.Values, .. missing];
     }
 
-    private static DiscrepancyKind? Compare(NumberingRecord row, RegisterEntry entry)
+    private void Compare(string tenant, NumberingRecord row, RegisterEntry entry)
     {
         // An imported row has no key, and neither has an entry that was skipped or restored.
         if (row.Key is not null && entry.IdempotencyKey is not null && entry.IdempotencyKey != $"{row.Key}")
         {
-            return DiscrepancyKind.KeyMismatch;
+            _discrepancies.TryAdd(row, Describe(tenant, row.Number!, DiscrepancyKind.KeyMismatch, entry));
+        }
+        else if (entry.VoidReason is not null)
+        {
+            _discrepancies.TryAdd(row, Describe(tenant, row.Number!, DiscrepancyKind.SavedButVoid, entry));
         }
 
-        return entry.VoidReason is null ? null : DiscrepancyKind.SavedButVoid;
+        _entriesWithoutRow.Remove(entry.Number);
     }
 
     private IAsyncEnumerable<RegisterEntry> ListEntriesAsync(RegisterFilter? filter) =>
@@ -74,50 +85,31 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
     /// <summary>Compares entries with the rows that have their numbers.</summary>
     private async Task CheckEntriesAsync(RegisterEntry[] entries)
     {
-        // The waiting rows are read first, so that the second query finds a row that gets its number in between.
-        var waitingKeys = await FindWaitingKeysAsync(entries).ConfigureAwait(false);
+        foreach (var entry in entries.Where(entry => entry.Kind is not (NumberKind.Void or NumberKind.Skipped)))
+        {
+            _entriesWithoutRow[entry.Number] = entry;
+        }
+
         var name = sequence.Name;
         var numbers = entries.Select(entry => entry.Number).ToList();
-        var numbered = await context
-            .QueryRecordsAsync(rows => rows.Where(row => row.Sequence == name && numbers.Contains(row.Number!)))
-            .ToLookupAsync(row => row.Number!, StringComparer.Ordinal, cancellationToken)
-            .ConfigureAwait(false);
-        foreach (var entry in entries)
+        var entriesByNumber = entries.ToLookup(entry => entry.Number, StringComparer.Ordinal);
+        foreach (var store in stores)
         {
-            foreach (var row in numbered[entry.Number])
+            var numbered = store.Context.QueryRecordsAsync(rows =>
+                rows.Where(row => row.Sequence == name && numbers.Contains(row.Number!))
+            );
+            await foreach (var row in numbered.WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                if (Compare(row, entry) is { } kind)
+                foreach (var entry in entriesByNumber[row.Number!])
                 {
-                    Report(entry.Number, kind);
+                    Compare(store.Tenant, row, entry);
                 }
-            }
-
-            var needsDocument = entry.Kind is not (NumberKind.Void or NumberKind.Skipped);
-            var isWaiting = entry.IdempotencyKey is { } key && waitingKeys.Contains(key);
-            if (needsDocument && !isWaiting && !numbered.Contains(entry.Number))
-            {
-                _numbersWithoutRow.Add(entry.Number);
             }
         }
     }
 
-    private ValueTask<HashSet<string>> FindWaitingKeysAsync(RegisterEntry[] entries)
-    {
-        var name = sequence.Name;
-        var keys = entries
-            .Select(entry => Guid.TryParse(entry.IdempotencyKey, out var key) ? key : (Guid?)null)
-            .Where(key => key is not null)
-            .ToList();
-        return context
-            .QueryRecordsAsync(rows =>
-                rows.Where(row => row.Sequence == name && row.Number == null && keys.Contains(row.Key))
-            )
-            .Select(row => $"{row.Key}")
-            .ToHashSetAsync(StringComparer.Ordinal, cancellationToken);
-    }
-
     /// <summary>Looks up the rows whose numbers the register does not list, such as those in a range.</summary>
-    private async Task CheckRowsAsync(NumberingRecord[] rows)
+    private async Task CheckRowsAsync(string tenant, NumberingRecord[] rows)
     {
         var unlisted = rows.Select(row => row.Number!).ToHashSet(StringComparer.Ordinal);
         var filter = new RegisterFilter { FromId = rows.Min(row => row.Id), ToId = rows.Max(row => row.Id) };
@@ -126,27 +118,23 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
             unlisted.Remove(entry.Number);
         }
 
-        foreach (var row in rows)
+        foreach (var row in rows.Where(row => unlisted.Contains(row.Number!)))
         {
-            var number = row.Number!;
-            if (unlisted.Contains(number) && await LookUpAsync(row, number).ConfigureAwait(false) is { } kind)
-            {
-                Report(number, kind);
-            }
+            await LookUpAsync(tenant, row).ConfigureAwait(false);
         }
     }
 
-    private async Task<DiscrepancyKind?> LookUpAsync(NumberingRecord row, string number)
+    private async Task LookUpAsync(string tenant, NumberingRecord row)
     {
-        if (row is not { Id: { } id, Date: { } date })
+        if (row is not { Id: { } id, Date: { } date, Number: { } number })
         {
-            return null;
+            return;
         }
 
         var counter = (Period.Containing(date, _register), row.Series);
         if (_trimmedIds.TryGetValue(counter, out var trimmedId) && id <= trimmedId)
         {
-            return null;
+            return;
         }
 
         try
@@ -156,13 +144,11 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
                 .ListEntriesAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
                 .SingleAsync(cancellationToken)
                 .ConfigureAwait(false);
-            _numbersWithoutRow.Remove(entry.Number);
-            return Compare(row, entry);
+            Compare(tenant, row, entry);
         }
         catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NumberTrimmed)
         {
             _trimmedIds[counter] = id;
-            return null;
         }
         catch (OrdoRejectedException error)
             when (error.ErrorCode
@@ -172,17 +158,18 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
                         or OrdoErrorCode.FormatMismatch
             )
         {
-            return DiscrepancyKind.MissingInRegister;
+            _discrepancies.TryAdd(row, Describe(tenant, number, DiscrepancyKind.MissingInRegister, entry: null));
         }
     }
 
-    private void Report(string number, DiscrepancyKind kind) =>
-        _discrepancies.Add(
-            new Discrepancy
-            {
-                Sequence = sequence.Name,
-                Number = number,
-                Kind = kind,
-            }
-        );
+    private Discrepancy Describe(string? tenant, string number, DiscrepancyKind kind, RegisterEntry? entry) =>
+        new()
+        {
+            Sequence = sequence.Name,
+            Number = number,
+            Kind = kind,
+            Tenant = tenant,
+            Reference = entry?.Reference,
+            IdempotencyKey = entry?.IdempotencyKey,
+        };
 }

@@ -11,8 +11,9 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
 
     private readonly DocumentRule _rule = numberer.Settings.GetRule(document.Entry.Entity);
 
-    /// <summary>Whether the application has called <c>RetryNumbering</c>, which clears the error.</summary>
-    private readonly bool _isRetryRequested = document.Original.Error is not null && document.Current.Error is null;
+    /// <summary>Whether the application has called <c>RetryNumbering</c> or <c>RequestNewNumber</c>.</summary>
+    private readonly bool _isRetryRequested =
+        document.Original.State == NumberState.Rejected && document.Current.State == NumberState.Pending;
 
     private readonly bool _isAttached = document.IsAttached;
 
@@ -30,7 +31,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
     /// <param name="stored">The row, or null if it does not exist. EF Core then reports a concurrency conflict.</param>
     public void UseStoredValues(PropertyValues? stored)
     {
-        if (stored is null || (!_isAttached && ConflictsWith(document.Type.Read(stored))))
+        if (stored is null || ConflictsWith(document.Type.Read(stored)))
         {
             return;
         }
@@ -75,34 +76,41 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
         var lacksNumber = current.Number is null && (_isAttached || current.State != NumberState.Numbered);
         Require(
             current.Number == saved.Number || lacksNumber,
-            $"Only Ordo sets {document.Type.NumberProperty}. To import documents with their numbers, use SQL."
+            $"Only Ordo sets {document.Type.NumberProperty}. Leave it unchanged."
         );
 
         var edited = saved with { Date = current.Date, Series = current.Series };
-        var request = saved.IsDraft ? PrepareDraft(edited, current.Key) : PrepareFinal(saved, edited);
+        var request = saved.IsDraft ? null : PrepareFinal(saved, edited, current.Key);
+        if (saved.IsDraft)
+        {
+            // The entity keeps the key from a save that has failed. If that save has committed after all, the unique
+            // index on the key keeps this one from inserting the document again.
+            edited = edited with { Key = current.Key ?? saved.Key ?? Guid.NewGuid() };
+            request = IsFinal(Entry.Entity) ? edited with { Sequence = GetSequence(Entry.Entity) } : null;
+        }
+
         if (request is not null)
         {
             Validate(request);
         }
 
-        document.Write(request ?? edited);
+        document.Write(request ?? edited with { Timestamp = GetTimestampAfterEdit(saved) });
         return request is not null;
     }
 
-    /// <param name="earlierKey">
-    /// The key from a save that has failed. If that save has committed after all, the unique index on the key keeps
-    /// this one from inserting the document again.
-    /// </param>
-    private NumberingRecord? PrepareDraft(NumberingRecord edited, Guid? earlierKey) =>
-        IsFinal(Entry.Entity)
-            ? edited with
-            {
-                Sequence = GetSequence(Entry.Entity),
-                Key = earlierKey ?? Guid.NewGuid(),
-            }
-            : null;
+    /// <summary>
+    /// Until a document has its number, every edit changes its concurrency token. Any property may decide on its
+    /// sequence, make it final, or be part of its hash. A pending document keeps its age.
+    /// </summary>
+    private long GetTimestampAfterEdit(NumberingRecord saved) =>
+        saved switch
+        {
+            { Number: not null } => saved.Timestamp,
+            { IsDraft: true } when Entry.State == EntityState.Added => saved.Timestamp,
+            _ => saved.Timestamp + 1,
+        };
 
-    private NumberingRecord? PrepareFinal(NumberingRecord saved, NumberingRecord edited)
+    private NumberingRecord? PrepareFinal(NumberingRecord saved, NumberingRecord edited, Guid? currentKey)
     {
         // The rules are also applied to the saved values, so that old documents stay editable if the rules change.
         Require(
@@ -110,12 +118,12 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             "A final document cannot become a draft again. Once it is numbered, issue a credit note."
         );
         var sequence = GetSequence(Entry.Entity);
-        var isRetry = _isRetryRequested && saved.Error is not null;
+        var isRetry = _isRetryRequested && saved.State == NumberState.Rejected;
         var changesSequence =
             sequence != saved.Sequence && (isRetry || sequence != GetSequence(EntityCopy.FromOriginalValues(Entry)));
         if (!changesSequence && edited == saved)
         {
-            return isRetry ? saved : null;
+            return isRetry ? saved with { Key = currentKey, Id = currentKey == saved.Key ? saved.Id : null } : null;
         }
 
         Require(
@@ -123,22 +131,17 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             $"It has the number {saved.Number}, so its sequence, series and date cannot change."
         );
         Require(
-            saved.Error is not null,
-            "It is waiting for its number. Its sequence, series and date can be corrected only if that fails."
+            saved.State == NumberState.Rejected,
+            "It is waiting for its number. Its sequence, series and date can be corrected only if it is rejected."
         );
 
         // A key is unique in its whole sequence, so another date or series cannot produce a second number.
-        if (!changesSequence)
-        {
-            return edited;
-        }
-
+        var key = isRetry ? currentKey : saved.Key;
         Require(
-            saved.OpenRequests == 0,
-            $"It cannot move to the sequence '{sequence}', because a request to '{saved.Sequence}' has an unknown "
-                + "outcome and could issue a number. Correct its date or series, or fix the cause in Ordo."
+            !changesSequence || saved.Id is null || key != saved.Key,
+            $"It has been issued a number of '{saved.Sequence}'. Void that number, and call RequestNewNumber()."
         );
-        return edited with { Sequence = sequence };
+        return edited with { Sequence = changesSequence ? sequence : saved.Sequence, Key = key, Id = null };
     }
 
     /// <summary>Rejects a request that can never succeed, before the commit makes the document permanent.</summary>
@@ -174,9 +177,15 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
         }
     }
 
-    /// <summary>Detects a finalization that was rolled back, and a move to another sequence by someone else.</summary>
-    private bool ConflictsWith(NumberingRecord stored) =>
-        stored.Key != document.Original.Key || stored.Sequence != document.Original.Sequence;
+    private bool ConflictsWith(NumberingRecord stored)
+    {
+        // Such an entity could overwrite the hash, or edit what it covers.
+        var predatesChaining = _rule.Chain is not null && stored.Number is not null && document.Current.Number is null;
+
+        // The finalization was rolled back, or someone else has moved the document.
+        var hasOtherRequest = stored.Key != document.Original.Key || stored.Sequence != document.Original.Sequence;
+        return predatesChaining || (!_isAttached && hasOtherRequest);
+    }
 
     private bool IsFinal(object entity) => _rule.IsFinal?.Invoke(entity) ?? true;
 

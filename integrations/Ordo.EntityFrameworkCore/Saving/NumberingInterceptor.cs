@@ -1,4 +1,3 @@
-using System.Data;
 using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
@@ -20,9 +19,6 @@ internal sealed class NumberingInterceptor
 
     /// <summary>The documents of the successful saves in a transaction that the application controls.</summary>
     private (object Transaction, SubmittedDocuments Documents)? _uncommitted;
-
-    /// <summary>Whether the save that is running has changed the context's <c>AutoTransactionBehavior</c>.</summary>
-    private bool _hasForcedTransaction;
 
     /// <summary>Increases when the application gives up the context.</summary>
     private int _resetCount;
@@ -56,70 +52,17 @@ internal sealed class NumberingInterceptor
         return result;
     }
 
-    public override void SaveChangesFailed(DbContextErrorEventData eventData) => ForgetSave(eventData.Context!);
+    public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        FindUncommitted(eventData.TransactionId)?.MayBeRolledBack = true;
 
-    public override Task SaveChangesFailedAsync(
-        DbContextErrorEventData eventData,
+    public Task RolledBackToSavepointAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
         CancellationToken cancellationToken = default
     )
     {
-        ForgetSave(eventData.Context!);
+        FindUncommitted(eventData.TransactionId)?.MayBeRolledBack = true;
         return Task.CompletedTask;
-    }
-
-    /// <summary>Commits in place of EF Core, because no later event can turn a lost response into a success.</summary>
-    public InterceptionResult TransactionCommitting(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result
-    )
-    {
-        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
-        {
-            return result;
-        }
-
-        var connection = transaction.Connection;
-        try
-        {
-            transaction.Commit();
-        }
-        catch (Exception error) when (connection is { State: not ConnectionState.Open })
-        {
-#pragma warning disable VSTHRD002 // The caller is synchronous, and the query uses no synchronization context.
-            documents.ConfirmCommitAsync(error).GetAwaiter().GetResult();
-#pragma warning restore VSTHRD002
-        }
-
-        return InterceptionResult.Suppress();
-    }
-
-    /// <inheritdoc cref="TransactionCommitting"/>
-    public async ValueTask<InterceptionResult> TransactionCommittingAsync(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result,
-        CancellationToken cancellationToken = default
-    )
-    {
-        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
-        {
-            return result;
-        }
-
-        // A commit that has begun is not canceled, because its outcome would then be unknown.
-        cancellationToken.ThrowIfCancellationRequested();
-        var connection = transaction.Connection;
-        try
-        {
-            await transaction.CommitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (Exception error) when (connection is { State: not ConnectionState.Open })
-        {
-            await documents.ConfirmCommitAsync(error).ConfigureAwait(false);
-        }
-
-        return InterceptionResult.Suppress();
     }
 
     public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
@@ -136,7 +79,6 @@ internal sealed class NumberingInterceptor
         _resetCount++;
         _saving = null;
         _uncommitted = null;
-        _hasForcedTransaction = false;
     }
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default)
@@ -149,7 +91,7 @@ internal sealed class NumberingInterceptor
 
     private List<DocumentChange> BeginSave(DbContext context, InterceptionResult<int> result)
     {
-        ForgetSave(context);
+        _saving = null;
         var documents = result.HasResult ? [] : ChangedDocuments.Find(context);
         return documents.ConvertAll(found => new DocumentChange(found, OrdoOptionsExtension.GetNumberer(context)));
     }
@@ -176,30 +118,13 @@ internal sealed class NumberingInterceptor
             _resetCount == resetCount
         );
         _saving.Submit(documents);
-
-        // EF Core sends a small save without a transaction, which leaves no commit to confirm if the response is lost.
-        if (context.Database.AutoTransactionBehavior == AutoTransactionBehavior.WhenNeeded)
-        {
-            context.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
-            _hasForcedTransaction = true;
-        }
-    }
-
-    private void ForgetSave(DbContext context)
-    {
-        _saving = null;
-        if (_hasForcedTransaction)
-        {
-            context.Database.AutoTransactionBehavior = AutoTransactionBehavior.WhenNeeded;
-            _hasForcedTransaction = false;
-        }
     }
 
     /// <returns>The documents if the save has committed them, or null.</returns>
     private SubmittedDocuments? EndSave(DbContext context)
     {
         var saved = _saving;
-        ForgetSave(context);
+        _saving = null;
         if (saved is null || context.Database.FindTransaction() is not { } transaction)
         {
             return saved;
@@ -242,9 +167,6 @@ internal sealed class NumberingInterceptor
 
     private SubmittedDocuments? FindUncommitted(object transaction) =>
         transaction.Equals(_uncommitted?.Transaction) ? _uncommitted.Value.Documents : null;
-
-    private SubmittedDocuments? FindDocuments(TransactionEventData eventData) =>
-        FindUncommitted(eventData.TransactionId) ?? _saving;
 
     /// <summary>Handles the end of a save. It has another place among the <see cref="OrderedInterceptors"/>.</summary>
     internal sealed class AfterSave(NumberingInterceptor owner) : SaveChangesInterceptor

@@ -12,7 +12,8 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
 {
     private readonly OrderedDictionary<Guid, (DocumentEntry Document, NumberingRecord Record)> _submitted = [];
 
-    private List<NumberingRecord> Records => [.. _submitted.Values.Select(submission => submission.Record)];
+    /// <summary>Whether a rollback to a savepoint may have removed some of the documents.</summary>
+    public bool MayBeRolledBack { get; set; }
 
     /// <summary>Makes the documents of one save pending, by date and then in the order of their addition.</summary>
     public void Submit(IEnumerable<DocumentEntry> documents)
@@ -34,38 +35,39 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
         }
     }
 
-    /// <summary>Returns normally if the transaction has committed although its connection has failed.</summary>
-    public async Task ConfirmCommitAsync(Exception failure)
-    {
-        if (!await numberer.IsCommittedAsync(tenant, Records).ConfigureAwait(false))
-        {
-            throw new CommitOutcomeUnknownException(failure);
-        }
-    }
-
     /// <summary>Numbers the committed documents, and updates the entities whose results arrive in time.</summary>
     public void Number()
     {
-        var commit = numberer.Enqueue(tenant, Records);
-        numberer.CommitWait.Wait(commit.Completion.Task);
-        UpdateEntities(commit);
+        var results = Enqueue();
+        numberer.CommitWait.Wait(Task.WhenAll(results.Values));
+        UpdateEntities(results);
     }
 
     /// <inheritdoc cref="Number"/>
     public async Task NumberAsync(CancellationToken cancellationToken)
     {
-        var commit = numberer.Enqueue(tenant, Records);
-        await numberer.CommitWait.WaitAsync(commit.Completion.Task, cancellationToken).ConfigureAwait(false);
-        UpdateEntities(commit);
+        var results = Enqueue();
+        await numberer.CommitWait.WaitAsync(Task.WhenAll(results.Values), cancellationToken).ConfigureAwait(false);
+        UpdateEntities(results);
     }
 
-    private void UpdateEntities(QueuedCommit commit)
+    private Dictionary<Guid, Task<RowChange?>> Enqueue() =>
+        _submitted
+            .GroupBy(submission => submission.Value.Record.Sequence!, submission => submission.Key)
+            .SelectMany(keys => keys.Zip(numberer.GetWorker(tenant, keys.Key).Enqueue(keys, MayBeRolledBack)))
+            .ToDictionary();
+
+    /// <summary>A worker never touches the entities, because it can outlast the wait for it.</summary>
+    private void UpdateEntities(Dictionary<Guid, Task<RowChange?>> results)
     {
-        foreach (var (key, change) in commit.Results)
+        foreach (var (key, result) in results)
         {
             try
             {
-                UpdateEntity(_submitted[key].Document, change);
+                if (result is { IsCompletedSuccessfully: true, Result: { } change })
+                {
+                    UpdateEntity(_submitted[key].Document, change);
+                }
             }
             catch (Exception error)
             {
@@ -86,18 +88,26 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
 
         // The transaction can also have changed a row version, a computed column, or whatever the callback sets. If
         // the entity would still lack some change to its row, it keeps its old tokens, so that its next save conflicts.
-        var wasCurrent = properties
-            .Where(property => property.IsConcurrencyToken && !document.Type.IsPartOfRecord(property.Name))
-            .All(token => token.GetValueComparer().Equals(GetValue(token), change.Before[token.Name]));
-        foreach (var property in properties)
+        var before = change.Before;
+        var getsAllChanges = before is null
+            ? !isTracked || entry.State == EntityState.Unchanged
+            : properties
+                .Where(property => property.IsConcurrencyToken && !document.Type.IsPartOfRecord(property.Name))
+                .All(token => token.GetValueComparer().Equals(GetValue(token), before[token.Name]));
+        foreach (var property in properties.Where(property => !property.IsKey()))
         {
+            // Without the earlier row, the entity's own saved values stand in for it. Unsaved edits therefore remain.
             var value = change.After[property.Name];
-            var hasChanged = !property.GetValueComparer().Equals(change.Before[property.Name], value);
-            if (document.Type.IsPartOfRecord(property.Name) || (wasCurrent && change.IsComplete && hasChanged))
+            var earlier = before is null ? GetSavedValue(property) : before[property.Name];
+            var hasChanged = !property.GetValueComparer().Equals(earlier, value);
+            var mayCopy = !property.IsConcurrencyToken || (getsAllChanges && change.IsComplete);
+            if (document.Type.IsPartOfRecord(property.Name) || (hasChanged && mayCopy))
             {
                 SetValue(property, value);
             }
         }
+
+        object? GetSavedValue(IProperty property) => isTracked ? entry.OriginalValues[property] : GetValue(property);
 
         object? GetValue(IProperty property) =>
             isTracked ? entry.CurrentValues[property] : property.GetGetter().GetClrValue(entry.Entity);

@@ -90,6 +90,10 @@ public sealed class ShopInMemoryTests : IDisposable
         Assert.Equal("INV-2027-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
         Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
         Assert.Equal("INV-2027-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
+        Assert.Equal(
+            """{"intact":true,"last":"INV-2027-00002"}""",
+            await http.GetStringAsync(new Uri("/tenants/acme/chain", UriKind.Relative), TestCancellationToken)
+        );
     }
 
     [Fact]

@@ -85,6 +85,23 @@ public sealed class ShopTests : IDisposable
         await restarted.WaitForOutputLineAsync($"{FormatBillingDocumentNumber(1)} in acme.invoices: MissingInDatabase");
     }
 
+    [Theory]
+    [Part(TestPart.Variants)]
+    [InlineData("UPDATE Invoices SET Cents = 1 WHERE OrderId = 'o-2'")]
+    [InlineData("DELETE FROM Invoices WHERE OrderId = 'o-1'")]
+    public async Task Chain_reveals_a_changed_or_deleted_invoice(string sql)
+    {
+        await using var shop = StartShop();
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
+        await PlaceOrderAndGetInvoiceAsync(http, "o-1");
+        var second = await PlaceOrderAndGetInvoiceAsync(http, "o-2");
+        ExecuteSql(sql);
+        Assert.Equal(
+            $$"""{"intact":false,"brokenAt":"{{second.Number}}"}""",
+            await http.GetStringAsync(new Uri("/tenants/acme/chain", UriKind.Relative), TestCancellationToken)
+        );
+    }
+
     [Fact]
     public async Task Failed_order_and_a_crash_leave_no_gap()
     {

@@ -21,18 +21,23 @@ internal static class InvoiceBench
 
     public static CliCommand CreateCommand()
     {
+        var tenants = CliOptions.IntegerOption("--tenants", "The sequences or counter rows. Default 1.", 1, 10_000);
         var command = new CliCommand(
             CommandName,
             "Saves invoices in PostgreSQL with 20 ms of work in each transaction. Compares Ordo with a counter row "
-                + "that is taken at the start, one that is taken just before the commit, and no numbering.",
-            $"{BenchmarkCommands.CommandLinePrefix} {CommandName} --callers 64 --seconds 4"
-        );
-        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 5, (_, options, json, stop) =>
-            RunAsync(options, json, stop)
+                + "that is taken at the start, one that is taken just before the commit, and no numbering. Only "
+                + "Ordo's invoices also get a SHA-256 chain.",
+            $"{BenchmarkCommands.CommandLinePrefix} {CommandName} --callers 64 --duration 4s"
+        )
+        {
+            tenants,
+        };
+        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 5, (parsed, options, json, stop) =>
+            RunAsync(options, (int)(parsed.GetValue(tenants) ?? 1), json, stop)
         );
     }
 
-    private static async Task RunAsync(BenchOptions options, bool json, CancellationToken stop)
+    private static async Task RunAsync(BenchOptions options, int tenantCount, bool json, CancellationToken stop)
     {
         using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
         await using var postgres = await PostgresServer.StartForBenchmarkAsync($"--max_connections={MaxConnections}");
@@ -56,13 +61,13 @@ internal static class InvoiceBench
                     : CreatePool(postgres.GetConnectionString($"{numbering}"));
             await using var context = createContext();
             await context.Database.EnsureCreatedAsync(stop);
-            workloads.Add(new InvoiceWorkload(numbering, createContext));
+            workloads.Add(new InvoiceWorkload(numbering, tenantCount, createContext));
             allSeries.Add(new BenchmarkSeries($"{numbering}", workloads[^1], idsPerRequest: 1));
         }
 
         await host.StartAsync(stop);
         await BenchmarkComparison.MeasureAndPrintAsync(options, allSeries, json, stop);
-        await Task.WhenAll(workloads.Select(workload => workload.ThrowIfTableHasGapAsync(stop)));
+        await Task.WhenAll(workloads.Select(workload => workload.VerifyTableAsync(stop)));
     }
 
     private static Func<InvoiceContext> CreatePool(string connectionString)
@@ -81,8 +86,9 @@ internal static class InvoiceBench
         builder.Services.AddOrdoNumbering<OrdoInvoiceContext>(numbering =>
             numbering
                 .For<Invoice>()
-                .UseSequence(invoice => $"invoices-{invoice.Run}")
+                .UseSequence(invoice => $"invoices-{invoice.Tenant}")
                 .CreateWith(new SequenceOptions { Format = "{id}" })
+                .Chain((invoice, previous) => invoice.Hash = invoice.ComputeHash(previous))
         );
         return builder.Build();
     }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 
 namespace Ordo.Benchmarks.Invoices;
@@ -7,12 +9,13 @@ internal class InvoiceContext(DbContextOptions options) : DbContext(options)
 {
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
-        modelBuilder.Entity<Invoice>().HasIndex(invoice => new { invoice.Run, invoice.Number }).IsUnique();
+        modelBuilder.Entity<Invoice>().HasIndex(invoice => new { invoice.Tenant, invoice.Number }).IsUnique();
+        modelBuilder.Entity<Invoice>().Ignore(invoice => invoice.Hash);
         modelBuilder.Entity<Counter>().ToTable("counters");
     }
 }
 
-/// <summary>The same invoices with the columns and indexes of Ordo's package, in place of the counter.</summary>
+/// <summary>The same invoices with a hash and the columns and indexes of Ordo's package.</summary>
 internal sealed class OrdoInvoiceContext(DbContextOptions options) : InvoiceContext(options)
 {
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
@@ -23,8 +26,8 @@ internal sealed class Invoice
 {
     public long Id { get; set; }
 
-    /// <summary>The run of the benchmark. Each has its own counter or sequence.</summary>
-    public int Run { get; set; }
+    /// <summary>Each tenant has its own counter or sequence. Each run of the benchmark has new tenants.</summary>
+    public int Tenant { get; set; }
 
     public string? Number { get; set; }
 
@@ -33,6 +36,11 @@ internal sealed class Invoice
     public string Customer { get; set; } = "Ada Lovelace";
 
     public List<InvoiceLine> Lines { get; set; } = [];
+
+    public string? Hash { get; set; }
+
+    public string ComputeHash(Invoice? previous) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{previous?.Hash}|{Number}|{Date:O}|{Customer}")));
 }
 
 internal sealed record InvoiceLine(string Article, int Cents)

@@ -13,9 +13,11 @@ internal enum InvoiceNumbering
 }
 
 /// <summary>Saves one invoice with three lines in each transaction. A call ends when it has its number.</summary>
-internal sealed class InvoiceWorkload(InvoiceNumbering numbering, Func<InvoiceContext> createContext)
+internal sealed class InvoiceWorkload(InvoiceNumbering numbering, int tenantCount, Func<InvoiceContext> createContext)
     : IBenchmarkWorkload
 {
+    private const int PreparingCallerCount = 32;
+
     private const string IncrementSql = """
         INSERT INTO counters VALUES ({0}, 1) ON CONFLICT ("Id") DO UPDATE SET "Last" = counters."Last" + 1
         RETURNING "Last"::text
@@ -30,51 +32,39 @@ internal sealed class InvoiceWorkload(InvoiceNumbering numbering, Func<InvoiceCo
     /// <summary>Stands for the rest of a business transaction, such as a call to another service.</summary>
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(20);
 
-    private int _run;
-    private long _unnumberedCount;
+    private int _firstTenant;
+    private int _startedCount;
+    private long _completedCount;
 
     /// <summary>The callers use one database, whatever the size of the cluster.</summary>
     public int MemberCount => 1;
 
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) => Task.FromResult(0);
 
+    /// <summary>Saves a first invoice for each new tenant, so that its sequence or counter row exists.</summary>
     public void RestartIdNumberingForNewRun()
     {
-        _run++;
-        _unnumberedCount = 0;
+        _firstTenant += tenantCount;
+        _completedCount = 0;
+        foreach (var tenants in Enumerable.Range(_firstTenant, tenantCount).Chunk(PreparingCallerCount))
+        {
+            Task.WhenAll(tenants.Select(SaveAsync)).GetAwaiter().GetResult();
+        }
     }
 
+    /// <remarks>The tenants take turns. The numbers of several tenants overlap, so they are checked later.</remarks>
     public async ValueTask<long> RequestIdsAsync(int member)
     {
-        await using var context = createContext();
-        var invoice = new Invoice { Run = _run, Lines = [new("Paper", 450), new("Ink", 2900), new("Postage", 495)] };
-        await using (var transaction = await context.Database.BeginTransactionAsync())
-        {
-            if (numbering == InvoiceNumbering.RowAtStart)
-            {
-                invoice.Number = await QueryAsync(context, IncrementSql, _run);
-            }
-
-            await Task.Delay(Work);
-            context.Add(invoice);
-            await context.SaveChangesAsync();
-            if (numbering == InvoiceNumbering.RowBeforeCommit)
-            {
-                invoice.Number = await QueryAsync(context, IncrementAndStoreSql, _run, invoice.Id);
-            }
-
-            await transaction.CommitAsync();
-        }
-
-        return numbering == InvoiceNumbering.None
-            ? Interlocked.Increment(ref _unnumberedCount)
-            : long.Parse(invoice.Number ?? await context.WaitForNumberAsync(invoice), provider: null);
+        var number = await SaveAsync(_firstTenant + (Interlocked.Increment(ref _startedCount) % tenantCount));
+        return number is null || tenantCount > 1
+            ? Interlocked.Increment(ref _completedCount)
+            : long.Parse(number, provider: null) - 1; // The first invoice precedes the run.
     }
 
     public MemberResourceUsage GetTotalMemberResourceUsage() => default;
 
-    /// <summary>Checks that the stored numbers of each run are exactly 1 to N.</summary>
-    public async Task ThrowIfTableHasGapAsync(CancellationToken stop)
+    /// <summary>Checks that each tenant's numbers are exactly 1 to N, and that Ordo's chain follows them.</summary>
+    public async Task VerifyTableAsync(CancellationToken stop)
     {
         if (numbering == InvoiceNumbering.None)
         {
@@ -82,14 +72,60 @@ internal sealed class InvoiceWorkload(InvoiceNumbering numbering, Func<InvoiceCo
         }
 
         await using var context = createContext();
-        var invoices = await context.Set<Invoice>().Select(row => new { row.Run, row.Number }).ToListAsync(stop);
-        foreach (var run in invoices.GroupBy(row => row.Run, row => long.Parse(row.Number ?? "0", provider: null)))
+        var invoices = await context.Set<Invoice>().AsNoTracking().ToListAsync(stop);
+        foreach (var tenant in invoices.GroupBy(row => row.Tenant))
         {
-            if (!run.Order().SequenceEqual(Enumerable.Sequence(1L, run.Count(), 1L)))
+            var ordered = tenant.OrderBy(row => long.Parse(row.Number ?? "0", provider: null));
+            Invoice? previous = null;
+            foreach (var (index, invoice) in ordered.Index())
             {
-                throw new CommandException($"The table of {numbering} has a gap or a duplicate in run {run.Key}.");
+                if (invoice.Number != $"{index + 1}")
+                {
+                    throw new CommandException($"Tenant {tenant.Key} of {numbering} has a gap or a duplicate.");
+                }
+
+                if (numbering == InvoiceNumbering.Ordo && invoice.Hash != invoice.ComputeHash(previous))
+                {
+                    throw new CommandException($"The chain of tenant {tenant.Key} is broken at {invoice.Number}.");
+                }
+
+                previous = invoice;
             }
         }
+    }
+
+    private async Task<string?> SaveAsync(int tenant)
+    {
+        await using var context = createContext();
+        var invoice = new Invoice
+        {
+            Tenant = tenant,
+            Lines = [new("Paper", 450), new("Ink", 2900), new("Postage", 495)],
+        };
+        await using (var transaction = await context.Database.BeginTransactionAsync())
+        {
+            if (numbering == InvoiceNumbering.RowAtStart)
+            {
+                invoice.Number = await QueryAsync(context, IncrementSql, tenant);
+            }
+
+            await Task.Delay(Work);
+            context.Add(invoice);
+            await context.SaveChangesAsync();
+            if (numbering == InvoiceNumbering.RowBeforeCommit)
+            {
+                invoice.Number = await QueryAsync(context, IncrementAndStoreSql, tenant, invoice.Id);
+            }
+
+            await transaction.CommitAsync();
+        }
+
+        if (numbering == InvoiceNumbering.None)
+        {
+            return null;
+        }
+
+        return invoice.Number ?? await context.WaitForNumberAsync(invoice);
     }
 
     private static ValueTask<string> QueryAsync(DbContext context, string sql, params object[] parameters) =>

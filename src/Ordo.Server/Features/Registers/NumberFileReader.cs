@@ -79,10 +79,12 @@ internal sealed partial class NumberFileReader(string? onlySequence)
             if (FirstRow is null)
             {
                 SetFirstRow(text);
-                if (HasHeader)
-                {
-                    continue;
-                }
+            }
+
+            // The header repeats if several exports share the file.
+            if (HasHeader && text == FirstRow)
+            {
+                continue;
             }
 
             var row = ParseRow(text, line);

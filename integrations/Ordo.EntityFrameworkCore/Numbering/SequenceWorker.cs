@@ -1,0 +1,275 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>Runs the rounds of one sequence in one database, and passes their results to waiting commits.</summary>
+/// <remarks>This is group commit. The documents that are committed during one round share the next.</remarks>
+internal sealed partial class SequenceWorker(
+    Numberer numberer,
+    string tenant,
+    string sequence,
+    ILogger logger,
+    CancellationToken stopping
+)
+{
+    /// <summary>Further commits do not wait. Their documents are numbered nevertheless.</summary>
+    private const int MaxWaiters = 100_000;
+
+    /// <summary>How many rounds in a row may conflict while no instance makes progress.</summary>
+    private const int MaxConflicts = 10;
+
+    /// <summary>How often to look at the same batch of another context before this worker replaces it.</summary>
+    private const int MaxForeignBatchPolls = 100;
+    private static readonly TimeSpan ForeignBatchPollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Guid, Waiter> _waiters = [];
+    private bool _isRunning;
+    private bool _isRoundDue;
+    private long _batchTimestamp;
+    private int _conflictCount;
+    private int _foreignBatchPollCount;
+    private string? _lastFailure;
+
+    /// <summary>Reports a committed document that was not found, until the process restarts.</summary>
+    public string? VisibilityProblem { get; private set; }
+
+    /// <summary>Starts numbering committed documents. The result of a document is null if there is no news.</summary>
+    /// <param name="mayBeMissing">Whether the transaction has rolled back to a savepoint.</param>
+    public List<Task<RowChange?>> Enqueue(IEnumerable<Guid> keys, bool mayBeMissing)
+    {
+        List<Task<RowChange?>> results = [];
+        lock (_lock)
+        {
+            foreach (var key in keys)
+            {
+                var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), mayBeMissing);
+                var isAdded = _waiters.Count < MaxWaiters && _waiters.TryAdd(key, waiter);
+                results.Add(isAdded ? waiter.Result.Task : Task.FromResult<RowChange?>(null));
+            }
+
+            Wake();
+        }
+
+        return results;
+    }
+
+    /// <summary>Ensures that another round starts.</summary>
+    public void Wake()
+    {
+        lock (_lock)
+        {
+            _isRoundDue = true;
+            if (_isRunning)
+            {
+                return;
+            }
+
+            _isRunning = true;
+
+            // The worker must not inherit the caller's ambient transaction, execution strategy or HTTP request.
+            using (ExecutionContext.SuppressFlow())
+            {
+                _ = Task.Run(RunAsync, CancellationToken.None);
+            }
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        numberer.CommitWait.DisableInCurrentFlow();
+        while (BeginRound() is { } awaited)
+        {
+            Dictionary<Guid, RowChange?> results = [];
+            try
+            {
+                await numberer
+                    .UseStoreAsync(tenant, store => RunRoundAsync(store, awaited, results))
+                    .ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                LogIfNew(error);
+                awaited.ForEach(waiter => results.TryAdd(waiter.Key, null));
+            }
+
+            Deliver(results);
+        }
+    }
+
+    /// <returns>The waiters so far, whose documents the round can see. Null if the worker must end.</returns>
+    private List<KeyValuePair<Guid, Waiter>>? BeginRound()
+    {
+        lock (_lock)
+        {
+            _isRunning = _isRoundDue || _waiters.Count > 0;
+            _isRoundDue = false;
+            return _isRunning ? [.. _waiters] : null;
+        }
+    }
+
+    private async Task RunRoundAsync(
+        DocumentStore store,
+        List<KeyValuePair<Guid, Waiter>> awaited,
+        Dictionary<Guid, RowChange?> results
+    )
+    {
+        var hasFailed = false;
+        try
+        {
+            await NumberBatchAsync(store, results).ConfigureAwait(false);
+            _lastFailure = null;
+        }
+        catch (DbUpdateException conflict) when (IsConflict(conflict) && _conflictCount < MaxConflicts)
+        {
+            _conflictCount++;
+            Wake();
+        }
+        catch (Exception error) when (!stopping.IsCancellationRequested)
+        {
+            hasFailed = true;
+            LogIfNew(error);
+            numberer.Sequences.Forget(sequence);
+            await RecordFailureAsync(store, Describe(error)).ConfigureAwait(false);
+        }
+
+        // Another instance may have numbered the other documents.
+        var others = awaited
+            .Where(waiter => !results.ContainsKey(waiter.Key))
+            .Take(DocumentStore.BatchSize)
+            .ToDictionary();
+        store.Clear();
+        foreach (var document in await store.LoadAsync([.. others.Keys], stopping).ConfigureAwait(false))
+        {
+            others.Remove(document.Key);
+            var record = document.Original;
+            if (hasFailed || record.State != NumberState.Pending || record.Sequence != sequence)
+            {
+                results[document.Key] = record.IsDraft ? null : RowChange.FromStored(document);
+            }
+        }
+
+        foreach (var (key, _) in hasFailed ? awaited : [.. others])
+        {
+            results.TryAdd(key, null);
+        }
+
+        if (VisibilityProblem is null && others.Values.Any(waiter => !waiter.MayBeMissing))
+        {
+            ReportMissingDocument();
+        }
+    }
+
+    private async Task NumberBatchAsync(DocumentStore store, Dictionary<Guid, RowChange?> results)
+    {
+        // The batch is read first. If it is unchanged at the next write, no round has changed the documents either.
+        var batch = await store.LoadBatchAsync(sequence, stopping).ConfigureAwait(false);
+        if (batch.Timestamp != _batchTimestamp)
+        {
+            (_batchTimestamp, _conflictCount, _foreignBatchPollCount) = (batch.Timestamp, 0, 0);
+        }
+
+        var isOpen = batch.Keys is not null;
+        var documents = await store.LoadAsync(batch.ParseKeys(), stopping).ConfigureAwait(false);
+        if (isOpen && !await store.IsCurrentAsync(batch, stopping).ConfigureAwait(false))
+        {
+            // The batch was closed meanwhile, so its documents may have been rejected and corrected.
+            Wake();
+            return;
+        }
+
+        if (isOpen && documents.Count == 0 && _foreignBatchPollCount++ < MaxForeignBatchPolls)
+        {
+            // Only the context that can see the documents can finish their batch.
+            await Task.Delay(ForeignBatchPollInterval, stopping).ConfigureAwait(false);
+            Wake();
+            return;
+        }
+
+        documents.RemoveAll(document => document.Original.State != NumberState.Pending);
+        if (documents.Count == 0)
+        {
+            batch.Keys = null;
+            documents = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
+        }
+
+        if (documents.Count == 0)
+        {
+            return;
+        }
+
+        var earlierValues = documents.ConvertAll(RowChange.Capture);
+        await new NumberingRound(numberer, store, batch, logger, stopping).RunAsync(documents).ConfigureAwait(false);
+        numberer.CommitWait.RecordProgress();
+        foreach (var (document, before) in documents.Zip(earlierValues))
+        {
+            var isComplete = !store.MayBeEdited(document) || RowChange.CanCaptureAll(document);
+            results[document.Key] = new RowChange(before, RowChange.Capture(document), isComplete);
+        }
+
+        if (isOpen || documents.Count == DocumentStore.BatchSize)
+        {
+            Wake();
+        }
+    }
+
+    /// <summary>Two instances can also insert the first batch of a sequence at the same time.</summary>
+    private static bool IsConflict(DbUpdateException error) =>
+        error is DbUpdateConcurrencyException
+        || error.Entries is [{ Entity: NumberingBatch, State: EntityState.Added }];
+
+    private static string Describe(Exception error) =>
+        error is DbUpdateException ? error.GetBaseException().Message : error.Message;
+
+    /// <summary>Shows the reason in the first pending documents, where every instance can read it.</summary>
+    private async Task RecordFailureAsync(DocumentStore store, string reason)
+    {
+        store.Clear();
+        foreach (var document in await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false))
+        {
+            document.Write(document.Original.WithError(reason));
+        }
+
+        await store.WriteAsync(stopping).ConfigureAwait(false);
+    }
+
+    private void ReportMissingDocument()
+    {
+        VisibilityProblem =
+            $"A committed document of '{sequence}' was not found through a new {numberer.Settings.Describe(tenant)}, "
+            + "so it gets no number. If each tenant has its own database, schema or row-level security, add or correct "
+            + "UseTenants() in AddOrdoNumbering().";
+        LogNotVisible(logger, VisibilityProblem);
+    }
+
+    private void Deliver(Dictionary<Guid, RowChange?> results)
+    {
+        lock (_lock)
+        {
+            foreach (var (key, change) in results)
+            {
+                _waiters.Remove(key, out var waiter);
+                waiter?.Result.SetResult(change);
+            }
+        }
+    }
+
+    private void LogIfNew(Exception error)
+    {
+        if (!stopping.IsCancellationRequested && Describe(error) != _lastFailure)
+        {
+            LogFailure(logger, error, sequence, numberer.Settings.Describe(tenant));
+        }
+
+        _lastFailure = Describe(error);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Numbering '{Sequence}' in {Database} failed. Its documents will be retried.")]
+    private static partial void LogFailure(ILogger logger, Exception error, string sequence, string database);
+
+    [LoggerMessage(LogLevel.Error, "{Problem}")]
+    private static partial void LogNotVisible(ILogger logger, string problem);
+
+    private sealed record Waiter(TaskCompletionSource<RowChange?> Result, bool MayBeMissing);
+}
