@@ -11,6 +11,7 @@ public sealed class NumberFileTests
     [InlineData("\uFEFFA1\r\n A,2 \r\nNULL\n\"A\"\"3\"", "A1|A,2|NULL|A\"3")]
     [InlineData("NULL\nnumber\n", "NULL|number")]
     [InlineData("Invoice\nA,1\n", "A,1")]
+    [InlineData("sequence,number\nbills,A1\nsequence,number\nbills,A2\n", "A1|A2")]
     [InlineData("\"A,1\"\nA,2\n", "A,1|A,2")]
     [InlineData("bills,draft\nbills,A,1\n", "draft|A,1")]
     [InlineData("number;5\n \"bills\" ; \"A;1\" \n", "A;1")]

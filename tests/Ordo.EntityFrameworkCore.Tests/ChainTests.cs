@@ -11,6 +11,7 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
         Member.Faults.LoseLeader();
         await SaveAllAsync(App, [.. Enumerable.Range(0, 250).Select(_ => new Invoice())]);
         Member.Faults.Reset();
+        Clock.Advance(TimeSpan.FromSeconds(1)); // The next documents queue behind the backlog.
 
         await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => CreateChained().SaveAsync(new Invoice())));
 

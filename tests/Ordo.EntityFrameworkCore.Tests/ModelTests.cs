@@ -158,10 +158,10 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
     [Fact]
     public async Task Two_context_types_in_one_host_have_their_own_rules()
     {
-        var database = CreateConnectionString();
+        var connectionString = CreateConnectionString();
         var services = new ServiceCollection()
             .AddSingleton<Action<ModelBuilder>>(AddInvoices)
-            .AddDbContextFactory<Shop>(options => UseDatabase(options, database).UseOrdo())
+            .AddDbContextFactory<Shop>(options => UseDatabase(options, connectionString).UseOrdo())
             .AddDbContextFactory<Billing>(options => UseDatabase(options, ConnectionString).UseOrdo())
             .AddOrdoNumbering<Billing>(numbering => numbering.For<Invoice>().UseSequence("invoices"));
         var shop = CreateApplication<Shop>(services, numbering =>
@@ -239,10 +239,10 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
     [Fact]
     public async Task Migration_of_an_existing_table_continues_its_numbers()
     {
-        var database = CreateConnectionString();
-        var old = CreateShop(model => model.Entity<Receipt>(), database: database);
+        var connectionString = CreateConnectionString();
+        var old = CreateShop(model => model.Entity<Receipt>(), database: connectionString);
         await old.SaveAsync(new Receipt { Number = "2026-1" });
-        var shop = CreateShop(model => AddReceipts(model), database: database);
+        var shop = CreateShop(model => AddReceipts(model), database: connectionString);
         await using var before = old.CreateContext();
         await using var context = shop.CreateContext();
         var operations = context

@@ -18,6 +18,6 @@ public sealed class AdditionOrderGeneratorFactory : ValueGeneratorFactory
         public override bool GeneratesTemporaryValues => false;
 
         public override long Next(EntityEntry entry) =>
-            OrdoOptionsExtension.GetNumberer(entry.Context).Timestamps.Next();
+            OrdoOptionsExtension.GetNumberer(entry.Context).Timestamps.Next() | DocumentEntry.UnsavedFlag;
     }
 }

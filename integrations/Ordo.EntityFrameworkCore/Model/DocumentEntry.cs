@@ -6,6 +6,9 @@ namespace Ordo.EntityFrameworkCore;
 /// <summary>A document in the change tracker of a context.</summary>
 internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
 {
+    /// <summary>Makes a generated timestamp negative until it is saved. An attached entity gets one too.</summary>
+    public const long UnsavedFlag = long.MinValue;
+
     public EntityEntry Entry => entry;
 
     public DocumentType Type => type;
@@ -19,7 +22,8 @@ internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
     public Guid Key => (Guid)entry.CurrentValues[Columns.Key]!;
 
     /// <summary>Whether the entity was attached instead of loaded, so that its shadow properties are unknown.</summary>
-    public bool IsAttached => entry.State != EntityState.Added && entry.OriginalValues[Columns.Timestamp] is 0L;
+    public bool IsAttached =>
+        entry.State != EntityState.Added && entry.OriginalValues[Columns.Timestamp] is long and <= 0;
 
     /// <summary>Returns null if the entity is not a document.</summary>
     public static DocumentEntry? TryCreate(EntityEntry entry) =>

@@ -7,7 +7,7 @@ namespace Ordo.EntityFrameworkCore;
 /// <summary>Numbers one batch of the pending documents of a sequence.</summary>
 /// <remarks>
 /// <para>
-/// A round commits the keys of its documents to the sequence's <see cref="NumberingBatch"/>, and requests their numbers.
+/// A round commits its documents' keys to the sequence's <see cref="NumberingBatch"/>, and requests their numbers.
 /// Once every request has a definite outcome, one transaction stores all outcomes and closes the batch. No other
 /// document is requested until then, so the numbers of the next batch are higher.
 /// </para>
@@ -30,7 +30,7 @@ internal sealed partial class NumberingRound(
     private readonly Dictionary<string, DocumentEntry> _previousBySeries = new(StringComparer.Ordinal);
 
     /// <param name="documents">The documents of the open batch, or those of a new one.</param>
-    /// <exception cref="DbUpdateConcurrencyException">Another instance was faster, or a document was edited.</exception>
+    /// <exception cref="DbUpdateConcurrencyException">Another instance was faster, or a row was edited.</exception>
     public async Task RunAsync(List<DocumentEntry> documents)
     {
         var register = await numberer.Sequences.PrepareAsync(store, documents, cancellationToken).ConfigureAwait(false);

@@ -64,7 +64,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
         var current = document.Current;
         var saved =
             Entry.State == EntityState.Added
-                ? new NumberingRecord { Timestamp = current.Timestamp }
+                ? new NumberingRecord { Timestamp = current.Timestamp & ~DocumentEntry.UnsavedFlag }
                 : document.Original;
         if (Entry.State == EntityState.Deleted)
         {
