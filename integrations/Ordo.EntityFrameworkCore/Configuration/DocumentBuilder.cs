@@ -105,11 +105,13 @@ public sealed class DocumentBuilder<TContext, TEntity>
         );
     }
 
-    /// <inheritdoc cref="Chain(Action{TEntity, TEntity})"/>
+    /// <summary>Links each document to the previous one, with a function that can query the database.</summary>
+    /// <remarks>The rules of <see cref="Chain(Action{TEntity, TEntity})"/> apply.</remarks>
     /// <param name="link">
     /// Also receives the context, for example to load the document's lines, and a token that is canceled after 30
     /// seconds. It must not save. Its queries may not see the numbers of the last documents yet.
     /// </param>
+    /// <returns>The same builder, for chaining.</returns>
     public DocumentBuilder<TContext, TEntity> Chain(Func<TEntity, TEntity?, TContext, CancellationToken, Task> link)
     {
         ArgumentNullException.ThrowIfNull(link);
