@@ -47,7 +47,7 @@ internal static class NumberRequest
                         or OrdoErrorCode.NumberVoided,
                 };
 
-    /// <summary>Returns the primary key as the database stores it, or null if that is no valid reference.</summary>
+    /// <summary>Returns the primary key as the database stores it, or null if Ordo would reject it.</summary>
     private static string? GetReference(DocumentEntry document)
     {
         var entry = document.Entry;

@@ -35,7 +35,7 @@ internal sealed partial class SequenceWorker(
     /// <summary>Reports a committed document that was not found, until the process restarts.</summary>
     public string? VisibilityProblem { get; private set; }
 
-    /// <summary>Starts numbering committed documents. The result of a document is null if there is no news.</summary>
+    /// <summary>Starts numbering committed documents. The result of a document is null if it is unknown.</summary>
     /// <param name="mayBeMissing">Whether the transaction has rolled back to a savepoint.</param>
     public List<Task<RowChange?>> Enqueue(IEnumerable<Guid> keys, bool mayBeMissing)
     {

@@ -96,7 +96,7 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
                 .All(token => token.GetValueComparer().Equals(GetValue(token), before[token.Name]));
         foreach (var property in properties.Where(property => !property.IsKey()))
         {
-            // Without the earlier row, the entity's own saved values stand in for it. Unsaved edits therefore remain.
+            // Without the earlier row, compare with the entity's saved values. Unsaved edits therefore remain.
             var value = change.After[property.Name];
             var earlier = before is null ? GetSavedValue(property) : before[property.Name];
             var hasChanged = !property.GetValueComparer().Equals(earlier, value);
