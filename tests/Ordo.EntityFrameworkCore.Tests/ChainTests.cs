@@ -333,3 +333,8 @@ public sealed class PostgresChainTests(PostgresFixture postgres) : ChainTests(po
 
 [Part(TestPart.ThirdParty)]
 public sealed class MariaDbChainTests(MariaDbFixture mariaDb) : ChainTests(mariaDb), IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecurityChainTests(RowLevelSecurityFixture postgres)
+    : ChainTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;

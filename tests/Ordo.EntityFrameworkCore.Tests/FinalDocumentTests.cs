@@ -278,3 +278,8 @@ public sealed class PostgresFinalDocumentTests(PostgresFixture postgres)
 public sealed class MariaDbFinalDocumentTests(MariaDbFixture mariaDb)
     : FinalDocumentTests(mariaDb),
         IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecurityFinalDocumentTests(RowLevelSecurityFixture postgres)
+    : FinalDocumentTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;

@@ -350,3 +350,8 @@ public sealed class PostgresModelTests(PostgresFixture postgres) : ModelTests(po
 
 [Part(TestPart.ThirdParty)]
 public sealed class MariaDbModelTests(MariaDbFixture mariaDb) : ModelTests(mariaDb), IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecurityModelTests(RowLevelSecurityFixture postgres)
+    : ModelTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;

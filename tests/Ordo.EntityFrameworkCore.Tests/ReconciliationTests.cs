@@ -128,3 +128,8 @@ public sealed class PostgresReconciliationTests(PostgresFixture postgres)
 public sealed class MariaDbReconciliationTests(MariaDbFixture mariaDb)
     : ReconciliationTests(mariaDb),
         IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecurityReconciliationTests(RowLevelSecurityFixture postgres)
+    : ReconciliationTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;

@@ -425,3 +425,8 @@ public sealed class PostgresRecoveryTests(PostgresFixture postgres)
 public sealed class MariaDbRecoveryTests(MariaDbFixture mariaDb)
     : RecoveryTests(mariaDb),
         IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecurityRecoveryTests(RowLevelSecurityFixture postgres)
+    : RecoveryTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;

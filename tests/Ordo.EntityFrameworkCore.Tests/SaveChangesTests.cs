@@ -269,3 +269,8 @@ public sealed class PostgresSaveChangesTests(PostgresFixture postgres)
 public sealed class MariaDbSaveChangesTests(MariaDbFixture mariaDb)
     : SaveChangesTests(mariaDb),
         IClassFixture<MariaDbFixture>;
+
+[Part(TestPart.Variants)]
+public sealed class RowLevelSecuritySaveChangesTests(RowLevelSecurityFixture postgres)
+    : SaveChangesTests(postgres),
+        IClassFixture<RowLevelSecurityFixture>;
