@@ -14,6 +14,8 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
         .GetMethod(nameof(DbContext.Set), Type.EmptyTypes)!
         .MakeGenericMethod(entityType.ClrType);
 
+    public Type ClrType => entityType.ClrType;
+
     public string NumberProperty { get; } = (string)entityType[OrdoAnnotations.NumberProperty]!;
 
     public string DateProperty { get; } = (string)entityType[OrdoAnnotations.DateProperty]!;

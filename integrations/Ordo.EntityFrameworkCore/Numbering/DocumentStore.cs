@@ -24,19 +24,19 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
 
     public DbContext Context => _context ??= ResolveContext();
 
+    private RoundQueries Queries => RoundQueries.For(Context.Model);
+
     /// <summary>Runs work without the context's execution strategy, which would forbid its transactions.</summary>
     public Task RunWithoutRetriesAsync(Func<Task> work) => new SingleAttemptStrategy(Context).ExecuteAsync(work);
 
     /// <summary>Returns the row of a sequence. If it is missing, the next write inserts it.</summary>
     public async Task<NumberingBatch> LoadBatchAsync(string sequence, CancellationToken cancellationToken)
     {
-        var batches = Context.Set<NumberingBatch>();
-        var batch = await batches
-            .IgnoreQueryFilters()
-            .AsTracking()
-            .SingleOrDefaultAsync(row => row.Sequence == sequence, cancellationToken)
+        var batch = await Queries
+            .Batch(Context, sequence)
+            .SingleOrDefaultAsync(cancellationToken)
             .ConfigureAwait(false);
-        return batch ?? batches.Add(new NumberingBatch { Sequence = sequence }).Entity;
+        return batch ?? Context.Add(new NumberingBatch { Sequence = sequence }).Entity;
     }
 
     public Task<bool> IsCurrentAsync(NumberingBatch batch, CancellationToken cancellationToken) =>
@@ -65,12 +65,7 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
 
     /// <summary>Earlier dates come first, because a chronological sequence would otherwise move them.</summary>
     public ValueTask<List<DocumentEntry>> LoadPendingAsync(string sequence, CancellationToken cancellationToken) =>
-        QueryAsync(type =>
-                QueryInState(type, sequence, NumberState.Pending)
-                    .OrderBy(entity => EF.Property<DateOnly?>(entity, type.DateProperty))
-                    .ThenBy(entity => EF.Property<long>(entity, Columns.Timestamp))
-                    .Take(BatchSize)
-            )
+        ReadAsync(type => Queries.Documents[type].Pending(Context, sequence))
             .OrderBy(document => (document.Original.Date, document.Original.Timestamp))
             .Take(BatchSize)
             .ToListAsync(cancellationToken);
@@ -81,28 +76,9 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
         string? series,
         Period? period,
         CancellationToken cancellationToken
-    )
-    {
-        return QueryAsync(QueryLast)
+    ) =>
+        ReadAsync(type => Queries.Documents[type].Last(Context, sequence, series, period?.First, period?.Last))
             .MaxByAsync(document => document.Original.Timestamp, cancellationToken: cancellationToken);
-
-        IQueryable<object> QueryLast(DocumentType type)
-        {
-            var rows = QueryInState(type, sequence, NumberState.Numbered);
-            if (type.SeriesProperty is { } property)
-            {
-                rows = rows.Where(entity => EF.Property<string?>(entity, property) == series);
-            }
-
-            if (period is not null)
-            {
-                rows = rows.Where(entity => EF.Property<DateOnly?>(entity, type.DateProperty) >= period.First)
-                    .Where(entity => EF.Property<DateOnly?>(entity, type.DateProperty) <= period.Last);
-            }
-
-            return rows.OrderByDescending(entity => EF.Property<long>(entity, Columns.Timestamp)).Take(1);
-        }
-    }
 
     /// <summary>
     /// Writes the tracked changes without <c>SaveChanges</c>. The application's overrides and interceptors of that
@@ -159,19 +135,15 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
     /// <summary>The scope owns the context. A second disposal would reset a pooled one for its next user.</summary>
     public ValueTask DisposeAsync() => scope.DisposeAsync();
 
-    private IQueryable<object> QueryInState(DocumentType type, string sequence, NumberState state) =>
-        type.QueryEntities(Context)
-            .WhereNumberState(state)
-            .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == sequence);
-
+    /// <summary>Runs a query for each document type in turn, and tracks the results.</summary>
     public IAsyncEnumerable<DocumentEntry> QueryAsync(Func<DocumentType, IQueryable<object>> query) =>
+        ReadAsync(type => query(type).AsTracking().AsAsyncEnumerable());
+
+    private IAsyncEnumerable<DocumentEntry> ReadAsync(Func<DocumentType, IAsyncEnumerable<object>> read) =>
         DocumentType
             .GetAll(Context.Model)
             .ToAsyncEnumerable()
-            .SelectMany(
-                type => query(type).AsTracking().AsAsyncEnumerable(),
-                (type, entity) => new DocumentEntry(Context.Entry(entity), type)
-            );
+            .SelectMany(read, (type, entity) => new DocumentEntry(Context.Entry(entity), type));
 
     private DbContext ResolveContext()
     {

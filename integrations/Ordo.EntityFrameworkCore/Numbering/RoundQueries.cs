@@ -1,0 +1,73 @@
+using System.Reflection;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>The queries that every round runs, compiled once for each model.</summary>
+/// <remarks>
+/// With many sequences, most rounds have a single document. Building these queries anew would then take a large part of
+/// the round. They track their results, and ignore the application's query filters.
+/// </remarks>
+internal sealed class RoundQueries(IModel model)
+{
+    private const string CacheAnnotation = "Ordo:RoundQueries";
+
+    public Func<DbContext, string, IAsyncEnumerable<NumberingBatch>> Batch { get; } =
+        EF.CompileAsyncQuery(
+            (DbContext context, string sequence) =>
+                context.Set<NumberingBatch>().IgnoreQueryFilters().AsTracking().Where(row => row.Sequence == sequence)
+        );
+
+    public Dictionary<DocumentType, DocumentQueries> Documents { get; } =
+        DocumentType.GetAll(model).ToDictionary(type => type, Compile);
+
+    public static RoundQueries For(IModel model) =>
+        model.GetOrAddRuntimeAnnotationValue(CacheAnnotation, static model => new RoundQueries(model!), model);
+
+    private static DocumentQueries Compile(DocumentType type) =>
+        typeof(RoundQueries)
+            .GetMethod(nameof(CompileFor), BindingFlags.NonPublic | BindingFlags.Static)!
+            .MakeGenericMethod(type.ClrType)
+            .CreateDelegate<Func<string, string?, DocumentQueries>>()
+            .Invoke(type.DateProperty, type.SeriesProperty);
+
+    private static DocumentQueries CompileFor<TEntity>(string dateProperty, string? seriesProperty)
+        where TEntity : class
+    {
+        var pending = EF.CompileAsyncQuery(
+            (DbContext context, string sequence) =>
+                context
+                    .Set<TEntity>()
+                    .IgnoreQueryFilters()
+                    .AsTracking()
+                    .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Pending)
+                    .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
+                    .OrderBy(row => EF.Property<DateOnly?>(row, dateProperty))
+                    .ThenBy(row => EF.Property<long>(row, Columns.Timestamp))
+                    .Take(DocumentStore.BatchSize)
+        );
+        var last = EF.CompileAsyncQuery(
+            (DbContext context, string sequence, string? series, DateOnly? from, DateOnly? to) =>
+                context
+                    .Set<TEntity>()
+                    .IgnoreQueryFilters()
+                    .AsTracking()
+                    .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Numbered)
+                    .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
+                    .Where(row => seriesProperty == null || EF.Property<string?>(row, seriesProperty) == series)
+                    .Where(row => from == null || EF.Property<DateOnly?>(row, dateProperty) >= from)
+                    .Where(row => to == null || EF.Property<DateOnly?>(row, dateProperty) <= to)
+                    .OrderByDescending(row => EF.Property<long>(row, Columns.Timestamp))
+                    .Take(1)
+        );
+        return new DocumentQueries(pending, last);
+    }
+
+    /// <param name="Pending">Returns the first batch of a sequence's pending documents.</param>
+    /// <param name="Last">Returns the document that was stored last in a sequence, series and range of dates.</param>
+    internal sealed record DocumentQueries(
+        Func<DbContext, string, IAsyncEnumerable<object>> Pending,
+        Func<DbContext, string, string?, DateOnly?, DateOnly?, IAsyncEnumerable<object>> Last
+    );
+}
