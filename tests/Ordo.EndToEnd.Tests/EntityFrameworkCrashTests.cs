@@ -17,6 +17,7 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
     private const int KilledExitCode = 137;
     private const int CommitsPerDroppedResponse = 101;
     private const int KillsPerPause = 4;
+    private const int InvoicesPerWait = 200;
 
     private const string BlockedSessionsSql = """
         SELECT pid AS "Value" FROM pg_stat_activity
@@ -221,12 +222,19 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
     {
         await using var context = BillingContext.Create(_checker);
         await context.Database.OpenConnectionAsync(TestCancellationToken);
-        await Eventually.TrueAsync("every invoice has a number", async () =>
+
+        // Instances that were killed can be thousands of invoices behind, so each wait covers only a part of them.
+        for (var numberedCount = 0; numberedCount < invoiceCount; )
         {
-            var errors = _startedInstances.SelectMany(instance => instance.ErrorLines).ToList();
-            Assert.True(errors is [], string.Join(Environment.NewLine, errors));
-            return await context.Invoices.CountAsync(row => row.Number != null, TestCancellationToken) >= invoiceCount;
-        });
+            var target = Math.Min(invoiceCount, numberedCount + InvoicesPerWait);
+            await Eventually.TrueAsync($"{target} invoices have a number", async () =>
+            {
+                var errors = _startedInstances.SelectMany(instance => instance.ErrorLines).ToList();
+                Assert.True(errors is [], string.Join(Environment.NewLine, errors));
+                numberedCount = await context.Invoices.CountAsync(row => row.Number != null, TestCancellationToken);
+                return numberedCount >= target;
+            });
+        }
 
         var invoices = await QueryAsync<InvoiceRow>("""SELECT * FROM "Invoices" ORDER BY "Id";""");
         Assert.Equal(Enumerable.Range(1, invoiceCount), invoices.Select(invoice => invoice.Id));
