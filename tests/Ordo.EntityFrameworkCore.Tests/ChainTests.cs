@@ -221,6 +221,33 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
     }
 
     [Fact]
+    public async Task Accepting_one_number_out_of_order_does_not_accept_the_next()
+    {
+        var application = CreateChained();
+        var first = await application.SaveAsync(new Invoice { IsDraft = true });
+        await IssueBeforeRestoreAsync(Sequence);
+        var second = await application.SaveAsync(new Invoice { IsDraft = true });
+        await IssueBeforeRestoreAsync(Sequence);
+        await application.SaveAsync(new Invoice());
+        await ChangeAsync(application, first, (_, invoice) => invoice.IsDraft = false);
+        await ChangeAsync(application, first, (context, invoice) => context.RetryNumbering(invoice));
+
+        await ChangeAsync(application, second, (_, invoice) => invoice.IsDraft = false);
+
+        await AssertStatusAsync(second, NumberState.Rejected, "2026-2 is out of order, because 2026-3");
+    }
+
+    [Fact]
+    public async Task Chain_cannot_add_a_document_that_would_get_no_number()
+    {
+        var application = CreateApplication(numbering =>
+            numbering.For<Invoice>().Chain(async (_, _, context, token) => await context.AddAsync(new Invoice(), token))
+        );
+
+        await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "OnNumbered");
+    }
+
+    [Fact]
     public async Task Reference_in_the_register_is_the_primary_key()
     {
         await App.SaveAsync(new Invoice { Id = 42 });
@@ -304,11 +331,11 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
             .Client.GetSequence("branches")
             .CreateAsync(new SequenceOptions { Format = "{series}-{yyyy}-{id}", Period = NumberPeriod.Year });
 
-    /// <summary>Issues a number for the only draft, as if a restore had undone its finalization.</summary>
+    /// <summary>Issues a number for the newest draft, as if a restore had undone its finalization.</summary>
     private async Task IssueBeforeRestoreAsync(ISequence sequence)
     {
         await using var context = App.CreateContext();
-        var draft = await context.Invoices.SingleAsync();
+        var draft = await context.Invoices.OrderBy(invoice => invoice.Id).LastAsync();
         await sequence.NextNumberAsync(draft.IssuedOn, context.GetNumberStatus(draft).IdempotencyKey!, $"{draft.Id}");
     }
 

@@ -95,6 +95,24 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
         Assert.Empty(await context.ReconcileNumbersAsync());
     }
 
+    [Theory]
+    [InlineData("OLD", true)]
+    [InlineData("2025-7", false)]
+    public async Task Imported_number_of_another_format_or_period_leaves_its_counter_unused(
+        string number,
+        bool isLegacy
+    )
+    {
+        await using var empty = await OrdoTestMember.StartAsync();
+        await using var context = Open(await CreateTenantsAsync(empty.Client), "b");
+        await ImportAsync(context, [number]);
+
+        var plan = await context.PlanResumeAsync(isLegacy: _ => isLegacy);
+        await plan.ApplyAsync();
+
+        Assert.Equal("2026-1", (await SaveAsync(context, new Invoice())).Number);
+    }
+
     private static async Task ImportAsync(Billing context, string?[] numbers)
     {
         await using var transaction = await context.Database.BeginTransactionAsync();

@@ -85,8 +85,8 @@ public sealed class DocumentBuilder<TContext, TEntity>
     /// <summary>Links each document to the previous one, for example with a hash.</summary>
     /// <remarks>
     /// The previous document is the one that was stored last in the same sequence and series, in any period. This
-    /// context and its database must be the only user of the sequence. A document whose number is below the last stored
-    /// one of its period and series is rejected. If the function fails, the sequence waits, and it runs again later.
+    /// context and its database must be the only user of the sequence. A document whose number is below a stored one
+    /// of its period and series is rejected. If the function fails, the sequence waits, and it runs again later.
     /// </remarks>
     /// <param name="link">
     /// Receives a newly loaded entity with its number, and the previous document or null. Its changes to the entity are

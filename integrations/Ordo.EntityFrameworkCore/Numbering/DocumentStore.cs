@@ -70,15 +70,31 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
             .Take(BatchSize)
             .ToListAsync(cancellationToken);
 
-    /// <summary>Returns the document of a series whose number was stored last, in one period or in any.</summary>
+    /// <summary>Returns the document of a series whose number was stored last, in any period.</summary>
     public ValueTask<DocumentEntry?> FindLastAsync(
         string sequence,
         string? series,
-        Period? period,
         CancellationToken cancellationToken
     ) =>
-        ReadAsync(type => Queries.Documents[type].Last(Context, sequence, series, period?.First, period?.Last))
+        ReadAsync(type => Queries.Documents[type].Last(Context, sequence, series))
             .MaxByAsync(document => document.Original.Timestamp, cancellationToken: cancellationToken);
+
+    /// <summary>Returns the record with a counter's highest ID. If all are imported, returns the latest.</summary>
+    public ValueTask<NumberingRecord?> FindHighestAsync(
+        string sequence,
+        string? series,
+        Period period,
+        CancellationToken cancellationToken
+    ) =>
+        Context
+            .QueryRecordsAsync(rows =>
+                rows.Where(row => row.State == NumberState.Numbered && row.Sequence == sequence && row.Series == series)
+                    .Where(row => row.Date >= period.First && row.Date <= period.Last)
+                    .OrderByDescending(row => row.Id ?? 0)
+                    .ThenByDescending(row => row.Timestamp)
+                    .Take(1)
+            )
+            .MaxByAsync(row => (row.Id, row.Timestamp), cancellationToken: cancellationToken);
 
     /// <summary>
     /// Writes the tracked changes without <c>SaveChanges</c>. The application's overrides and interceptors of that
@@ -90,6 +106,16 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
         Context.Database.AutoSavepointsEnabled = false;
         Context.ChangeTracker.DetectChanges();
         var entries = Context.GetService<IUpdateAdapterFactory>().Create().GetEntriesToSave();
+        if (
+            entries.Any(entry =>
+                entry.EntityState == EntityState.Added && DocumentType.Find(entry.EntityType) is not null
+            )
+        )
+        {
+            // Without SaveChanges, it would never become pending.
+            throw new InvalidOperationException("Chain() has added a document. Add it in OnNumbered() instead.");
+        }
+
         if (entries.Count > 0)
         {
             await Context.GetService<IDatabase>().SaveChangesAsync(entries, cancellationToken).ConfigureAwait(false);

@@ -11,6 +11,9 @@ internal sealed record NumberingRecord
 {
     public const int MaxErrorLength = 1000;
 
+    /// <summary>The <see cref="Id"/> of an imported number that Ordo can never issue. Other imports have none.</summary>
+    public const long LegacyId = 0;
+
     public NumberState State { get; init; }
 
     public string? Sequence { get; init; }

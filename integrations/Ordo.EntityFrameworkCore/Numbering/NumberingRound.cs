@@ -104,7 +104,7 @@ internal sealed partial class NumberingRound(
             )
             .ToListAsync(cancellationToken)
             .ConfigureAwait(false);
-        Dictionary<(string? Series, Period Period), NumberingRecord?> lastByCounter = [];
+        Dictionary<(string? Series, Period Period), NumberingRecord?> highestByCounter = [];
         foreach (var (index, document) in documents.Index())
         {
             if (outcomes[index] is not RequestOutcome.Issued { IsReplayed: true, Number: var number })
@@ -113,12 +113,12 @@ internal sealed partial class NumberingRound(
             }
 
             var period = Period.Containing(number.Date, register);
-            if (!lastByCounter.TryGetValue((number.Series, period), out var last))
+            if (!highestByCounter.TryGetValue((number.Series, period), out var highest))
             {
-                var found = await store
-                    .FindLastAsync(sequence, number.Series, period, cancellationToken)
+                highest = await store
+                    .FindHighestAsync(sequence, number.Series, period, cancellationToken)
                     .ConfigureAwait(false);
-                last = lastByCounter[(number.Series, period)] = found?.Original;
+                highestByCounter[(number.Series, period)] = highest;
             }
 
             if (duplicates.Contains(number.Number))
@@ -127,9 +127,9 @@ internal sealed partial class NumberingRound(
                     $"Another document already has the number {number}. Call RequestNewNumber()."
                 );
             }
-            else if (number.Id < last?.Id)
+            else if (number.Id < highest?.Id)
             {
-                outcomes[index] = ReportOutOfOrder(document, number, last.Number) ?? outcomes[index];
+                outcomes[index] = ReportOutOfOrder(document, number, highest.Number) ?? outcomes[index];
             }
         }
     }
@@ -166,9 +166,7 @@ internal sealed partial class NumberingRound(
         if (rule.Chain is { } chain)
         {
             var previous = _previousBySeries.GetValueOrDefault(record.Series ?? "")
-                ?? await store
-                    .FindLastAsync(batch.Sequence, record.Series, period: null, cancellationToken)
-                    .ConfigureAwait(false);
+                ?? await store.FindLastAsync(batch.Sequence, record.Series, cancellationToken).ConfigureAwait(false);
             var periodStart = Period.Containing(record.Date!.Value, register).First;
             if (previous?.Current is { } last && last.Date >= periodStart && record.Id > last.Id + 1)
             {

@@ -48,7 +48,7 @@ internal sealed class RoundQueries(IModel model)
                     .Take(DocumentStore.BatchSize)
         );
         var last = EF.CompileAsyncQuery(
-            (DbContext context, string sequence, string? series, DateOnly? from, DateOnly? to) =>
+            (DbContext context, string sequence, string? series) =>
                 context
                     .Set<TEntity>()
                     .IgnoreQueryFilters()
@@ -56,8 +56,6 @@ internal sealed class RoundQueries(IModel model)
                     .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Numbered)
                     .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
                     .Where(row => seriesProperty == null || EF.Property<string?>(row, seriesProperty) == series)
-                    .Where(row => from == null || EF.Property<DateOnly?>(row, dateProperty) >= from)
-                    .Where(row => to == null || EF.Property<DateOnly?>(row, dateProperty) <= to)
                     .OrderByDescending(row => EF.Property<long>(row, Columns.Timestamp))
                     .Take(1)
         );
@@ -65,9 +63,9 @@ internal sealed class RoundQueries(IModel model)
     }
 
     /// <param name="Pending">Returns the first batch of a sequence's pending documents.</param>
-    /// <param name="Last">Returns the document that was stored last in a sequence, series and range of dates.</param>
+    /// <param name="Last">Returns the document that was stored last in a sequence and series.</param>
     internal sealed record DocumentQueries(
         Func<DbContext, string, IAsyncEnumerable<object>> Pending,
-        Func<DbContext, string, string?, DateOnly?, DateOnly?, IAsyncEnumerable<object>> Last
+        Func<DbContext, string, string?, IAsyncEnumerable<object>> Last
     );
 }

@@ -63,11 +63,8 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         }
 
         await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
-        var highestId = await store
-            .Context.QueryRecordsAsync(rows =>
-                counter.SelectNumbered(rows).GroupBy(row => row.Sequence).Select(group => group.Max(row => row.Id))
-            )
-            .MaxAsync(cancellationToken: cancellationToken)
+        var highest = await store
+            .FindHighestAsync(name, record.Series, period, cancellationToken)
             .ConfigureAwait(false);
         if (await PreviewNumberAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
         {
@@ -84,8 +81,8 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
 
         // The unique index cannot replace this check. Ordo would already have bound the key to the repeated number.
         if (
-            highestId >= next.Id
-            || await IsBehindImportAsync(store, counter, next, cancellationToken).ConfigureAwait(false)
+            highest?.Id >= next.Id
+            || await IsBehindImportAsync(store, name, highest, next, cancellationToken).ConfigureAwait(false)
         )
         {
             throw new InvalidOperationException(
@@ -103,24 +100,42 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
     }
 
     /// <summary>Imported rows have no ID. They reveal only an unused counter, or the very same number.</summary>
-    private static ValueTask<bool> IsBehindImportAsync(
+    private async Task<bool> IsBehindImportAsync(
         DocumentStore store,
-        Counter counter,
+        string sequence,
+        NumberingRecord? highest,
         DocumentNumber next,
         CancellationToken cancellationToken
     )
     {
         var number = next.Number;
-        return store
-            .Context.QueryRecordsAsync(rows =>
-                SelectConflicts(rows.Where(row => row.Id == null)).Select(row => row.Sequence).Distinct()
-            )
-            .AnyAsync(cancellationToken);
+        if (next.Id == 1 && highest is { Id: null, Number: { } imported })
+        {
+            // Ordo knows the number if it belongs to another counter than its date suggests.
+            try
+            {
+                await client
+                    .GetSequence(sequence)
+                    .ListEntriesAsync(new RegisterFilter { Number = imported }, cancellationToken: cancellationToken)
+                    .SingleAsync(cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NotFound)
+            {
+                return true;
+            }
+            catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NumberTrimmed)
+            {
+                // Ordo has known that number too.
+            }
+        }
 
-        IQueryable<NumberingRecord> SelectConflicts(IQueryable<NumberingRecord> imported) =>
-            next.Id == 1
-                ? counter.SelectNumbered(imported)
-                : imported.Where(row => row.Sequence == counter.Sequence && row.Number == number);
+        return await store
+            .Context.AnyRecordAsync(
+                row => row.Sequence == sequence && row.Number == number && !(row.Id > NumberingRecord.LegacyId),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 
     private async Task<RegisterInfo> GetRegisterAsync(
@@ -191,10 +206,5 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         }
     }
 
-    private sealed record Counter(string Tenant, string Sequence, string? Series, Period Period)
-    {
-        public IQueryable<NumberingRecord> SelectNumbered(IQueryable<NumberingRecord> rows) =>
-            rows.Where(row => row.State == NumberState.Numbered && row.Sequence == Sequence && row.Series == Series)
-                .Where(row => row.Date >= Period.First && row.Date <= Period.Last);
-    }
+    private sealed record Counter(string Tenant, string Sequence, string? Series, Period Period);
 }

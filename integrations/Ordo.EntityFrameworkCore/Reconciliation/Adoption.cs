@@ -11,6 +11,7 @@ internal sealed class Adoption(Numberer numberer)
     /// <summary>It includes rows that are already adopted, so a new plan continues an interrupted order.</summary>
     private readonly Dictionary<(string Tenant, string Sequence, string Number), DateOnly?> _dates = [];
     private readonly Dictionary<(string? Database, string? Table, string Row), string> _sequences = [];
+    private readonly HashSet<(string Sequence, string Number)> _legacyNumbers = [];
 
     /// <summary>Adds an imported document to the plan, and returns its sequence.</summary>
     public string Add(string tenant, DocumentEntry document)
@@ -26,6 +27,8 @@ internal sealed class Adoption(Numberer numberer)
 
         return sequence;
     }
+
+    public void MarkLegacy(string sequence, string number) => _legacyNumbers.Add((sequence, number));
 
     public async Task ApplyAsync(CancellationToken cancellationToken)
     {
@@ -86,6 +89,7 @@ internal sealed class Adoption(Numberer numberer)
             State = NumberState.Numbered,
             Sequence = sequence,
             Timestamp = timestamp,
+            Id = _legacyNumbers.Contains((sequence, record.Number)) ? NumberingRecord.LegacyId : null,
         };
     }
 

@@ -24,7 +24,7 @@ internal sealed class NumberingResumePlanner(Numberer numberer, Func<UsedNumber,
         return new NumberingResumePlan(plan, _adoption, _summary.ToString());
     }
 
-    /// <summary>Returns the numbers in use. A pending document names at least its sequence.</summary>
+    /// <summary>Returns the numbers in use. A pending or legacy document names at least its sequence.</summary>
     private async IAsyncEnumerable<UsedNumber> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var store in numberer.OpenEachTenantAsync(cancellationToken).ConfigureAwait(false))
@@ -35,22 +35,22 @@ internal sealed class NumberingResumePlanner(Numberer numberer, Func<UsedNumber,
             )
             {
                 var record = document.Original;
-                var isImported = record is { Number: not null, Id: null } or { Sequence: null };
+                var isImported =
+                    record is { Number: not null, Id: null or NumberingRecord.LegacyId } or { Sequence: null };
                 var sequence = isImported ? _adoption.Add(store.Tenant, document) : record.Sequence!;
                 finalCount++;
                 adoptedCount += record.Sequence is null ? 1 : 0;
                 var number = record.Number ?? await FindIssuedAsync(record, cancellationToken).ConfigureAwait(false);
                 var used = new UsedNumber(sequence, number);
-                if (isImported && isLegacy?.Invoke(used) is true)
+                if (record.Id == NumberingRecord.LegacyId || (isImported && isLegacy?.Invoke(used) is true))
                 {
                     legacyCount++;
-                }
-                else
-                {
-                    Define(sequence, document.Entry.Entity, store.Context);
-                    yield return used;
+                    _adoption.MarkLegacy(sequence, number!);
+                    used = new UsedNumber(sequence, number: null);
                 }
 
+                Define(sequence, document.Entry.Entity, store.Context);
+                yield return used;
                 store.Clear();
             }
 

@@ -45,7 +45,7 @@ internal sealed class SequenceReconciler(
             var name = sequence.Name;
             var rowBatches = store
                 .Context.QueryRecordsAsync(rows =>
-                    rows.Where(row => row.Sequence == name && row.Number != null && row.Id != null)
+                    rows.Where(row => row.Sequence == name && row.Number != null && row.Id > NumberingRecord.LegacyId)
                         .OrderByDescending(row => row.Id)
                 )
                 .Chunk(RowsPerBatch);
