@@ -40,6 +40,8 @@
       href: operations.md
     - name: Security
       href: security.md
+    - name: OpenID Connect
+      href: identity.md
     - name: Web console
       href: console.md
     - name: Kubernetes
@@ -68,6 +70,8 @@
       href: runbooks/replace-a-machine.md
     - name: Renew certificates
       href: runbooks/renew-certificates.md
+    - name: Replace the admin token
+      href: runbooks/admin-token.md
     - name: Recover from a full disk
       href: runbooks/disk-full.md
     - name: Recover from permanent quorum loss

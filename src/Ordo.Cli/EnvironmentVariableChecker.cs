@@ -22,6 +22,7 @@ internal static class EnvironmentVariableChecker
         ConnectionResolver.ContextVariable,
         ConnectionResolver.ServerVariable,
         ConnectionResolver.TokenVariable,
+        ConnectionResolver.TokenFileVariable,
         ConnectionResolver.AllowInsecureTokenVariable,
         ConnectionResolver.CaVariable,
         ConnectionResolver.CertificateVariable,

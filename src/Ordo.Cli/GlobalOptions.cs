@@ -37,7 +37,8 @@ internal static class GlobalOptions
         Create(
             "--token-file",
             "FILE",
-            $"Read the token from this file. [{ConnectionResolver.TokenVariable} holds the token itself]"
+            $"Read the token from this file, also after it changes. [{ConnectionResolver.TokenFileVariable}, or "
+                + $"{ConnectionResolver.TokenVariable} for the token itself]"
         );
 
     public static Option<bool> AllowInsecureToken { get; } =
@@ -73,15 +74,21 @@ internal static class GlobalOptions
         public bool WantsJson => parsed.GetValue(Json);
 
         /// <summary>Returns the connection settings that are given on the command line.</summary>
-        public CliContext GetConnectionOptions() =>
-            new()
+        public CliContext GetConnectionOptions()
+        {
+            var (token, tokenFile) = parsed.GetValue(TokenFile) is { } path
+                ? ConnectionResolver.ReadTokenFile(path, TokenFile.Name)
+                : default;
+            return new()
             {
                 Server = parsed.GetValue(Server),
-                Token = parsed.GetValue(TokenFile) is { } path ? ReadToken(path) : null,
+                Token = token,
+                TokenFile = tokenFile,
                 AllowInsecureToken = parsed.GetValue(AllowInsecureToken) ? true : null,
                 Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
                 Timeout = parsed.GetValue(Timeout),
             };
+        }
 
         /// <summary>Combines the options with the environment and the selected context.</summary>
         public ConnectionSettings GetConnection() =>
@@ -106,18 +113,4 @@ internal static class GlobalOptions
             Recursive = true,
             CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
         };
-
-    private static string ReadToken(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path).Trim() is { Length: > 0 } token
-                ? token
-                : throw CommandException.Usage($"The token file '{path}' is empty.");
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw CommandException.Usage($"--token-file cannot be read. {failure.Message}");
-        }
-    }
 }

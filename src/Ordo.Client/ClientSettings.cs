@@ -166,6 +166,14 @@ internal sealed record ClientSettings(
         options switch
         {
             { Token.Length: > 0, TokenProvider: not null } => ["Token and TokenProvider are both set. Remove one."],
+            { TokenFile.Length: > 0 } and ({ Token.Length: > 0 } or { TokenProvider: not null }) =>
+            [
+                "TokenFile is set together with Token or TokenProvider. Remove one.",
+            ],
+            { TokenFile: { Length: > 0 } path } when BearerTokenSource.ReadFile(path) is null =>
+            [
+                $"TokenFile is '{path}', which is not a readable file with one line of ASCII characters.",
+            ],
             { Certificate.Length: > 0, ClientCertificate: not null } =>
             [
                 "Certificate and ClientCertificate are both set. Remove one.",

@@ -34,6 +34,13 @@ public sealed class OrdoClientOptions
     /// <remarks>Without TLS, it is sent only to loopback addresses. See <see cref="AllowInsecureToken"/>.</remarks>
     public string? Token { get; set; }
 
+    /// <summary>The path of a file with the bearer token, such as that of a Kubernetes service account.</summary>
+    /// <remarks>
+    /// The client reads the file whenever it starts a gRPC call or stream, so the token can be replaced at any time.
+    /// The file must exist when the client is created. If it is empty or missing later, the previous token is used.
+    /// </remarks>
+    public string? TokenFile { get; set; }
+
     /// <summary>Returns the current bearer token. Use it instead of <see cref="Token"/> if the token changes.</summary>
     /// <remarks>
     /// The client calls it on the thread pool whenever it starts a gRPC call or stream, so it should cache the token.
@@ -115,7 +122,8 @@ public sealed class OrdoClientOptions
     /// </remarks>
     public bool UseSessions { get; set; } = true;
 
-    internal bool HasToken => !string.IsNullOrEmpty(Token) || TokenProvider is not null;
+    internal bool HasToken =>
+        !string.IsNullOrEmpty(Token) || !string.IsNullOrEmpty(TokenFile) || TokenProvider is not null;
 
     /// <summary>Returns the URLs to which a client with these options connects. It does not use the network.</summary>
     /// <returns>The endpoints in their order, each with the scheme that the client uses.</returns>

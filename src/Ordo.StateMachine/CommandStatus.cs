@@ -70,8 +70,14 @@ public enum CommandStatus
     /// <summary>The user exists with other settings.</summary>
     UserExists = 27,
 
-    /// <summary>Another user has the same token.</summary>
-    TokenInUse = 28,
+    /// <summary>Another user has the same token or the same binding.</summary>
+    CredentialInUse = 28,
+
+    /// <summary>The user would have too many old tokens or too many bindings.</summary>
+    CredentialLimitExceeded = 29,
+
+    /// <summary>The user does not have the binding.</summary>
+    BindingNotFound = 30,
 
     /// <summary>The sequence does not exist.</summary>
     SequenceNotFound = 32,

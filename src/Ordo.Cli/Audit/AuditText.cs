@@ -17,7 +17,11 @@ internal static class AuditText
     {
         var time = JsonOutput.FormatTime(record.Time.ToDateTimeOffset());
         var name = record.Name.Length > 0 ? Quote(record.Name) : "-";
-        var details = FormatDetails(record.Details.Select(detail => (detail.Key, (string?)detail.Value)));
+        var details = FormatDetails(
+            record
+                .Details.Select(detail => (detail.Key, (string?)detail.Value))
+                .Prepend(("subject", record.HasSubject ? record.Subject : null))
+        );
         return LineSanitizer.Sanitize($"{time}  {record.User, -11}  {record.Action, -16}  {name}  {details}".TrimEnd());
     }
 

@@ -112,7 +112,8 @@ internal static class ClientFactory
     {
         options.Endpoints = [.. connection.Servers.Select(server => server.Url)];
         options.ClusterId = connection.ClusterId;
-        options.Token = connection.Token;
+        options.Token = connection.TokenFile is null ? connection.Token : null;
+        options.TokenFile = connection.TokenFile;
         options.AllowInsecureToken = connection.AllowInsecureToken;
         options.CaCertificate = connection.CaPath;
         options.Certificate = connection.CertificatePath;

@@ -10,6 +10,7 @@ internal static class ConnectionResolver
     public const string ContextVariable = "ORDO_CONTEXT";
     public const string ServerVariable = "ORDO_SERVER";
     public const string TokenVariable = "ORDO_TOKEN";
+    public const string TokenFileVariable = "ORDO_TOKEN_FILE";
     public const string AllowInsecureTokenVariable = "ORDO_ALLOW_INSECURE_TOKEN";
     public const string CaVariable = "ORDO_CA";
     public const string CertificateVariable = "ORDO_CERTIFICATE";
@@ -46,12 +47,13 @@ internal static class ConnectionResolver
             (name, context) = (null, null);
         }
 
-        var token = options.Token ?? Variable(TokenVariable)?.Trim() ?? context?.Token;
+        var (token, tokenFile) = ResolveToken(options, Variable(TokenVariable), Variable(TokenFileVariable), context);
         ValidateToken(token);
         var certificate = Variable(CertificateVariable);
         var connection = new ConnectionSettings(servers ?? contextServers)
         {
             Token = token,
+            TokenFile = tokenFile,
             AllowInsecureToken = options.AllowInsecureToken
                 ?? ParseAllowInsecureToken(Variable(AllowInsecureTokenVariable))
                 ?? context?.AllowInsecureToken
@@ -75,6 +77,45 @@ internal static class ConnectionResolver
             ?.FirstOrDefault(server =>
                 !IsListed(server, ParseServers(context.Server ?? DefaultServers, "The server of the context")!)
             );
+
+    /// <returns>The token, and the full path of the file. The path is null for a pipe, which can be read once.</returns>
+    public static (string Token, string? Path) ReadTokenFile(string path, string source)
+    {
+        try
+        {
+            using var reader = File.OpenText(path);
+            var token = reader.ReadToEnd().Trim();
+            var fullPath = Path.GetFullPath(path);
+
+            // A name such as /dev/stdin would mean another file to the next command that uses a saved context.
+            var isFile = reader.BaseStream.CanSeek && !fullPath.StartsWith("/dev/", StringComparison.Ordinal);
+            return token.Length > 0
+                ? (token, isFile ? fullPath : null)
+                : throw CommandException.Usage($"The token file '{path}' is empty.");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw CommandException.Usage($"{source} cannot be read. {failure.Message}");
+        }
+    }
+
+    private static (string? Token, string? Path) ResolveToken(
+        CliContext options,
+        string? token,
+        string? path,
+        CliContext? context
+    ) =>
+        (options.Token, token, path) switch
+        {
+            (not null, _, _) => (options.Token, options.TokenFile),
+            (_, not null, not null) => throw CommandException.Usage(
+                $"{TokenVariable} and {TokenFileVariable} are both set. Unset one."
+            ),
+            (_, not null, _) => (token.Trim(), null),
+            (_, _, not null) => ReadTokenFile(path, TokenFileVariable),
+            _ when File.Exists(context?.TokenFile) => ReadTokenFile(context.TokenFile, "The token file of the context"),
+            _ => (context?.Token, null),
+        };
 
     /// <summary>The user may add https:// to an address of a context, but not remove it.</summary>
     private static bool IsListed(ApiServerAddress server, IReadOnlyList<ApiServerAddress> contextServers) =>

@@ -14,6 +14,9 @@ internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Server
 
     public string? Token { get; init; }
 
+    /// <summary>The file from which <see cref="Token"/> was read, if it can be read again.</summary>
+    public string? TokenFile { get; init; }
+
     public bool AllowInsecureToken { get; init; }
 
     public string? CaPath { get; init; }

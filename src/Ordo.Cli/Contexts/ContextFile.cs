@@ -15,7 +15,8 @@ internal sealed record CliContext(
     string? Certificate = null,
     string? CertificateKey = null,
     TimeSpan? Timeout = null,
-    bool? AllowInsecureToken = null
+    bool? AllowInsecureToken = null,
+    string? TokenFile = null
 );
 
 /// <summary>The user's named contexts. The file contains tokens, so only its owner can read it.</summary>

@@ -23,6 +23,16 @@ internal static class UserCommand
             CreateGetCommand(),
             CreateNewUserCommand(),
             CreateUpdateCommand(),
+            CreateIdentityCommand(
+                "bind",
+                "Lets the JSON Web Tokens of a subject or group sign in as a user.",
+                identity => new UserUpdate { Bind = identity }
+            ),
+            CreateIdentityCommand(
+                "unbind",
+                "Removes an identity from a user. Its tokens are rejected at once.",
+                identity => new UserUpdate { Unbind = identity }
+            ),
             CreateDeleteCommand(),
         };
 
@@ -71,7 +81,7 @@ internal static class UserCommand
             using var client = await parsed.ConnectAsync();
             var target = parsed.GetRequiredValue(name);
             var user = await client.Admin.GetUserAsync(target) ?? throw ClientErrors.UserNotFound(target);
-            parsed.PrintResult(ToTable([user]), user.ToProto());
+            PrintUser(parsed, user);
         });
         return command;
     }
@@ -83,7 +93,7 @@ internal static class UserCommand
         var quota = CreateQuotaOption();
         var noToken = new Option<bool>("--no-token")
         {
-            Description = "Create no token. The user then needs a client certificate that was issued for its name.",
+            Description = "Create no token. The user then needs a client certificate, or 'ordo user bind'.",
         };
         var command = new CliCommand(
             "create",
@@ -121,21 +131,27 @@ internal static class UserCommand
         var permissions = new PermissionOptions();
         var quota = CreateQuotaOption();
         var newToken = new Option<bool>("--new-token") { Description = "Replace the token, and print the new one." };
+        var oldTokens = new Option<string>("--old-tokens")
+        {
+            Description = "Whether the earlier tokens stay valid. By default, --new-token revokes them.",
+        }.AcceptOnlyFromAmong("keep", "revoke");
         var command = new CliCommand(
             "update",
             "Changes the token, the quota or the permissions of a user. If you give --read, --write or --admin, they "
                 + "replace all of the user's permissions.",
             "ordo user update shop --write shop. --read ''",
             "ordo user update shop --quota-percent 30",
-            "ordo user update shop --new-token"
+            "ordo user update shop --new-token --old-tokens keep",
+            "ordo user update shop --old-tokens revoke"
         )
         {
             name,
             quota,
             newToken,
+            oldTokens,
         };
         Array.ForEach(permissions.All, command.Add);
-        command.RequireOneOf([.. permissions.All, quota, newToken]);
+        command.RequireOneOf([.. permissions.All, quota, newToken, oldTokens]);
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -143,10 +159,68 @@ internal static class UserCommand
             var update = new UserUpdate
             {
                 Token = parsed.GetValue(newToken) ? OrdoToken.Generate() : null,
+                OldTokens = parsed.GetValue(oldTokens) is { } action
+                    ? Enum.Parse<OldTokenAction>(action, ignoreCase: true)
+                    : OldTokenAction.Unspecified,
                 Permissions = permissions.Parse(parsed),
                 QuotaPercent = (int?)parsed.GetValue(quota),
             };
             await PrintChangeAsync(parsed, user, update.Token, client.Admin.UpdateUserAsync(user, update));
+        });
+        return command;
+    }
+
+    private static CliCommand CreateIdentityCommand(
+        string verb,
+        string description,
+        Func<UserIdentity, UserUpdate> createUpdate
+    )
+    {
+        var name = NameArgument.ForUser("The user.");
+        var issuer = new Option<string>("--issuer")
+        {
+            Description = "The OpenID Connect issuer, exactly as in the claim 'iss'.",
+            HelpName = "URL",
+            Required = true,
+        };
+        var audience = new Option<string>("--audience")
+        {
+            Description = "A value of the claim 'aud'.",
+            HelpName = "TEXT",
+            Required = true,
+        };
+        var subject = new Option<string>("--subject") { Description = "The claim 'sub'.", HelpName = "TEXT" };
+        var group = new Option<string>("--group") { Description = "A value of the claim 'groups'.", HelpName = "TEXT" };
+        var command = new CliCommand(
+            verb,
+            description,
+            $"ordo user {verb} shop --issuer https://login.example.com --audience ordo --group billing"
+        )
+        {
+            name,
+            issuer,
+            audience,
+            subject,
+            group,
+        };
+        command.RequireOneOf([subject, group]);
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var user = parsed.GetRequiredValue(name);
+            var identity = new UserIdentity
+            {
+                Issuer = parsed.GetRequiredValue(issuer),
+                Audience = parsed.GetRequiredValue(audience),
+                Subject = parsed.GetValue(subject),
+                Group = parsed.GetValue(group),
+            };
+            await PrintChangeAsync(
+                parsed,
+                user,
+                token: null,
+                client.Admin.UpdateUserAsync(user, createUpdate(identity))
+            );
         });
         return command;
     }
@@ -195,10 +269,10 @@ internal static class UserCommand
         }
         catch (OrdoOutcomeUnknownException) when (token is not null)
         {
-            // If the change took effect, no other token is valid. Print the new token despite the error, because losing
+            // If the change took effect, no other token may be valid. Print the new token despite the error, because losing
             // it could lock out the only admin.
             StandardError.WriteLine(
-                "It is unknown whether the change took effect. If it did, only this new token works "
+                "It is unknown whether the change took effect. If it did, this may be the only token that works "
                     + $"for {name}, so save it:"
             );
             parsed.PrintResult(token, new JsonObject { ["name"] = name, ["token"] = token });
@@ -207,7 +281,7 @@ internal static class UserCommand
 
         if (token is null)
         {
-            parsed.PrintResult(ToTable([user]), user.ToProto());
+            PrintUser(parsed, user);
         }
         else if (parsed.WantsJson)
         {
@@ -226,6 +300,22 @@ internal static class UserCommand
         }
     }
 
+    private static void PrintUser(ParseResult parsed, UserInfo user)
+    {
+        parsed.PrintResult(ToTable([user]), user.ToProto());
+        if (user.Identities.Count > 0 && !parsed.WantsJson)
+        {
+            var table = new TextTable("issuer", "audience", "subject", "group");
+            foreach (var identity in user.Identities)
+            {
+                table.AddRow(identity.Issuer, identity.Audience, identity.Subject ?? "", identity.Group ?? "");
+            }
+
+            Console.Out.WriteLine();
+            table.WriteToConsole();
+        }
+    }
+
     private static TextTable ToTable(IEnumerable<UserInfo> users)
     {
         var table = new TextTable("user", "read", "write", "admin", "backup", "token", "quota");
@@ -237,7 +327,12 @@ internal static class UserCommand
                 PermissionOptions.FormatPrefixes(user.Permissions.Write),
                 PermissionOptions.FormatPrefixes(user.Permissions.Admin),
                 user.Permissions.Backup ? "yes" : "",
-                user.HasToken ? "yes" : "no",
+                user switch
+                {
+                    { OldTokenCount: > 0 } => $"yes, and {user.OldTokenCount} old",
+                    { HasToken: true } => "yes",
+                    _ => "no",
+                },
                 $"{user.QuotaPercent}%"
             );
         }

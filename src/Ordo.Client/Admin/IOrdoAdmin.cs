@@ -138,7 +138,7 @@ public interface IOrdoAdmin
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<UserInfo?> GetUserAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Changes the token, the permissions or the quota of a user.</summary>
+    /// <summary>Changes the tokens, the identities, the permissions or the quota of a user.</summary>
     /// <remarks>After an unknown outcome, keep a new token, because it may now be the only valid one.</remarks>
     /// <param name="name">The name of the user.</param>
     /// <param name="update">What to change.</param>

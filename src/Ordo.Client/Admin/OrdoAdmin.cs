@@ -108,7 +108,14 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     {
         ClientLimits.CheckName(name, "user");
         ArgumentNullException.ThrowIfNull(update);
-        var request = new UpdateUserRequest { Name = name, Permissions = update.Permissions?.ToProto() };
+        var request = new UpdateUserRequest
+        {
+            Name = name,
+            Permissions = update.Permissions?.ToProto(),
+            OldTokens = (Protocol.V1.OldTokenAction)update.OldTokens,
+            Bind = update.Bind?.ToProto(),
+            Unbind = update.Unbind?.ToProto(),
+        };
         if (update.Token is { } token)
         {
             request.TokenSha256 = OrdoToken.Hash(token);

@@ -2,23 +2,40 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Provides the client's fixed token, or the latest one from its callback. It is thread-safe.</summary>
+/// <summary>Provides the client's fixed token, or the latest one from its file or callback. It is thread-safe.</summary>
 /// <remarks>The callback is application code. It runs on the thread pool, and concurrent calls share one run.</remarks>
 internal sealed partial class BearerTokenSource(OrdoClientOptions options, TimeProvider clock, ILogger logger)
 {
     private readonly Func<CancellationToken, ValueTask<string>>? _provider = options.TokenProvider;
+    private readonly string? _path = string.IsNullOrEmpty(options.TokenFile)
+        ? null
+        : Path.GetFullPath(options.TokenFile);
     private readonly TimeSpan _providerTimeout = options.Timeout;
 
     /// <summary>A slow callback must not make a healthy member appear to be stalled or unreachable.</summary>
     private readonly TimeSpan _maxWait = new(Math.Min(options.StallTimeout.Ticks, options.ConnectTimeout.Ticks) / 4);
     private readonly Lock _lock = new();
     private Task _refresh = Task.CompletedTask;
-    private volatile string? _token = string.IsNullOrEmpty(options.Token) ? null : options.Token;
+    private volatile string? _token = string.IsNullOrEmpty(options.Token) ? ReadFile(options.TokenFile) : options.Token;
     private volatile string? _lastError;
 
-    public bool CanChange => _provider is not null;
+    public bool CanChange => _provider is not null || _path is not null;
 
-    /// <summary>Returns the latest token without waiting, and refreshes it for later calls.</summary>
+    /// <summary>Returns null if the file has no usable token, as while it is being replaced.</summary>
+    public static string? ReadFile(string? path)
+    {
+        try
+        {
+            var token = string.IsNullOrEmpty(path) ? "" : File.ReadAllText(path).Trim();
+            return token.Length == 0 || token.AsSpan().ContainsAnyExceptInRange(' ', '~') ? null : token;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the latest token without waiting for the callback, and refreshes it for later calls.</summary>
     public string? GetLatest()
     {
         _ = RefreshAsync();
@@ -44,7 +61,13 @@ internal sealed partial class BearerTokenSource(OrdoClientOptions options, TimeP
     {
         lock (_lock)
         {
-            if (CanChange && _refresh.IsCompleted)
+            // The renewal of leases must work without the thread pool, so the file is read on the calling thread.
+            if (ReadFile(_path) is { } token)
+            {
+                _token = token;
+            }
+
+            if (_provider is not null && _refresh.IsCompleted)
             {
                 _refresh = DetachedExecutionContext.RunAsync(CallProviderAsync);
             }

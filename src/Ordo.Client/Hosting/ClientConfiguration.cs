@@ -75,6 +75,7 @@ internal sealed class ClientConfiguration(string? serviceKey)
         options.Endpoints = [.. options.Endpoints, .. section.GetSection(Endpoints).Get<string[]>() ?? []];
         options.ClusterId = section.GetValue(nameof(options.ClusterId), options.ClusterId);
         options.Token = section.GetValue(nameof(options.Token), options.Token);
+        options.TokenFile = section.GetValue(nameof(options.TokenFile), options.TokenFile);
         options.AllowInsecureToken = section.GetValue(nameof(options.AllowInsecureToken), options.AllowInsecureToken);
         options.Certificate = section.GetValue(nameof(options.Certificate), options.Certificate);
         options.CertificateKey = section.GetValue(nameof(options.CertificateKey), options.CertificateKey);

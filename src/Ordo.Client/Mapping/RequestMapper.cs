@@ -37,6 +37,15 @@ internal static class RequestMapper
             Backup = permissions.Backup,
         };
 
+    public static V1.UserIdentity ToProto(this UserIdentity identity) =>
+        new()
+        {
+            Issuer = identity.Issuer,
+            Audience = identity.Audience,
+            Subject = identity.Subject ?? "",
+            Group = identity.Group ?? "",
+        };
+
     public static V1.NodeAclEntry ToProto(this NodeAclEntry entry)
     {
         var permissions = System

@@ -38,7 +38,7 @@ internal sealed partial class SessionStream
             var wasDrained = false;
             try
             {
-                await RunStreamAsync(connection).ConfigureAwait(false);
+                wasDrained = await RunStreamAsync(connection).ConfigureAwait(false);
             }
             catch (Exception failure)
                 when (_clientClosingToken.IsCancellationRequested
@@ -93,24 +93,33 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Runs one stream until it ends, usually with a <see cref="MemberCallException"/>.</summary>
-    private async Task RunStreamAsync(MemberConnection connection)
+    /// <returns>Whether the member has replied to every request that it accepted.</returns>
+    private async Task<bool> RunStreamAsync(MemberConnection connection)
     {
         if (_sessionId == 0 && !await TryOpenSessionAsync(connection).ConfigureAwait(false))
         {
-            return;
+            return false;
         }
 
         using var call = connection.Channel.OpenSessionStream(_clientClosingToken);
         OnStreamOpened(connection, call.RequestStream);
+        var hasReplies = false;
         try
         {
             while (await call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
             {
+                hasReplies = true;
                 if (!HandleReplyFrame(call.ResponseStream.Current, connection))
                 {
-                    return; // The next stream uses a new session or another connection.
+                    return false; // The next stream uses a new session or another connection.
                 }
             }
+        }
+        catch (RpcException failure)
+            when (hasReplies && _settings.MayNeedNewToken(new MemberCallException(failure).ErrorCode))
+        {
+            // The token has expired. The connection still works, and other calls share it.
+            return true;
         }
         catch (RpcException failure)
         {
@@ -203,7 +212,8 @@ internal sealed partial class SessionStream
     /// </summary>
     /// <param name="wasDrained">
     /// Whether an attempt without a reply was certainly not executed. A member replies to every accepted request before
-    /// it ends a stream as unavailable. It checks the cluster ID and the credentials before the first request.
+    /// it ends a stream as unavailable. The same holds when the token expires. It checks the cluster ID and the
+    /// credentials before the first request.
     /// </param>
     private void OnStreamClosed(bool wasDrained)
     {

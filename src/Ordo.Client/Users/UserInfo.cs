@@ -6,8 +6,14 @@ public sealed record UserInfo
     /// <summary>The name of the user.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whether the user has a token. Without one, the user needs a client certificate.</summary>
+    /// <summary>Whether the user has a static token.</summary>
     public bool HasToken { get; init; }
+
+    /// <summary>How many replaced tokens are still valid.</summary>
+    public int OldTokenCount { get; init; }
+
+    /// <summary>The identities whose JSON Web Tokens sign in as this user.</summary>
+    public IReadOnlyList<UserIdentity> Identities { get; init; } = [];
 
     /// <summary>What the user may do.</summary>
     public required UserPermissions Permissions { get; init; }

@@ -5,7 +5,7 @@ public sealed record UserOptions
 {
     /// <summary>
     /// A token of at least 20 characters, such as one from <see cref="OrdoToken.Generate"/>. Store it, because the
-    /// cluster receives only its SHA-256 hash. A user without a token needs a client certificate.
+    /// cluster receives only its SHA-256 hash. A user without a token needs a certificate or an identity.
     /// </summary>
     public string? Token { get; init; }
 

@@ -6,6 +6,15 @@ public sealed record UserUpdate
     /// <summary>The token that replaces the current one. See <see cref="UserOptions.Token"/>.</summary>
     public string? Token { get; init; }
 
+    /// <summary>Whether the earlier tokens stay valid. By default, a new token revokes them.</summary>
+    public OldTokenAction OldTokens { get; init; }
+
+    /// <summary>An identity to add. A user can have 20, and no other user may have the same.</summary>
+    public UserIdentity? Bind { get; init; }
+
+    /// <summary>An identity to remove. The user must have it.</summary>
+    public UserIdentity? Unbind { get; init; }
+
     /// <summary>Replaces all permissions of the user.</summary>
     public UserPermissions? Permissions { get; init; }
 

@@ -66,6 +66,7 @@ public sealed class ConfigurationProposal(
         return new AuditRecord(action, member.Id.ToString(), details)
         {
             User = state.FindUser(Principal)?.Name ?? nameWithoutUser,
+            Subject = Principal.Subject,
             TimeMs = Math.Clamp(wallClockMs, 0, CommandCodec.MaxUnixTimeMs),
         };
     }

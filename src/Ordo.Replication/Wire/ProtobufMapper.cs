@@ -189,6 +189,7 @@ internal static class ProtobufMapper
             Id = forwarded.Id,
             PrincipalKind = (int)forwarded.Principal.Kind,
             CredentialId = forwarded.Principal.CredentialId,
+            Subject = forwarded.Principal.Subject ?? "",
             Kind = (int)forwarded.Request.Kind,
             Member = forwarded.Request.MemberNumber,
             Address = forwarded.Request.Address,
@@ -201,9 +202,10 @@ internal static class ProtobufMapper
             return null;
         }
 
-        var principal = new Principal((PrincipalKind)message.PrincipalKind, message.CredentialId);
+        var subject = message.Subject.Length > 0 ? message.Subject : null;
+        var principal = new Principal((PrincipalKind)message.PrincipalKind, message.CredentialId, subject);
         var request = new MembershipRequest((MembershipRequestKind)message.Kind, message.Member, message.Address);
-        return Enum.IsDefined(principal.Kind) && Enum.IsDefined(request.Kind)
+        return principal.IsValid && Enum.IsDefined(request.Kind)
             ? new ForwardedMembershipRequest(message.Id, principal, request)
             : null;
     }

@@ -15,7 +15,8 @@ internal sealed class Authenticator(
     MemberHost host,
     string firstAdminToken,
     TimeSpan deadline,
-    AuthenticationThrottle throttle
+    AuthenticationThrottle throttle,
+    JwtVerifier jwts
 )
 {
     private readonly IReadOnlyList<AccessUser> _placeholderUsers =
@@ -40,9 +41,25 @@ internal sealed class Authenticator(
 
     public TimeProvider Clock => host.Clock;
 
+    public JwtVerifier Jwts => jwts;
+
     public bool BelongsToCluster => host.ClusterId != Guid.Empty;
 
     public static byte[] HashToken(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+
+    /// <summary>Verifies a JSON Web Token. Its issuer may have been bound through another member just now.</summary>
+    public async Task<OperationResult<VerifiedJwt>> VerifyJwtAsync(string token)
+    {
+        var result = await jwts.VerifyAsync(token, deadline);
+        if (ReferenceEquals(result.Error, JwtVerifier.UnknownIssuerError))
+        {
+            return await CatchUpSharedAsync() is { } unavailable
+                ? unavailable
+                : await jwts.VerifyAsync(token, deadline);
+        }
+
+        return result;
+    }
 
     /// <summary>Counts a failed authentication. Returns false if the address has exceeded its limit.</summary>
     public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);

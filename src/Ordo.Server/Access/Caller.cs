@@ -9,8 +9,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Access;
 
 /// <summary>
-/// The client that sent a request or opened a stream. The member identifies the client by its token, or by its
-/// certificate if it sent no token.
+/// The client that sent a request or opened a stream. The member identifies the client by its token, which is
+/// static or a JSON Web Token (JWT). Without a token, it uses the client's certificate.
 /// </summary>
 /// <remarks>
 /// Ordo checks permissions twice. The first check uses this member's copy of the user list, which may lack a recent
@@ -28,6 +28,11 @@ internal sealed class Caller
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _clientCertificate;
     private UserLookup? _lastLookup;
+
+    /// <summary>A token that looks like a JWT, until the first authorization has tried to verify it.</summary>
+    private string? _unverifiedJwt;
+    private VerifiedJwt? _jwt;
+    private OperationError? _jwtError;
     private string? _lastUserName;
 
     /// <summary>
@@ -37,13 +42,20 @@ internal sealed class Caller
     private bool _hasWaitedForLocalUsers;
     private bool _hasWaitedForCurrentUsers;
 
-    /// <param name="tokenDigest">The result of <see cref="Authenticator.HashToken"/>, or null without a token.</param>
+    /// <param name="token">The bearer token, or null.</param>
     /// <param name="certificate">A client certificate that TLS has verified, or null.</param>
     /// <param name="address">The address against which failed authentications are counted.</param>
-    public Caller(Authenticator authenticator, byte[]? tokenDigest, X509Certificate2? certificate, IPAddress? address)
+    public Caller(Authenticator authenticator, string? token, X509Certificate2? certificate, IPAddress? address)
     {
         _authenticator = authenticator;
-        _tokenDigest = tokenDigest;
+        if (token is not null && JwtVerifier.LooksLikeJwt(token))
+        {
+            _jwt = authenticator.Jwts.FindVerified(token);
+            _unverifiedJwt = _jwt is null ? token : null;
+        }
+
+        // A JWT that is already verified needs no digest. Hashing it for every request would be costly.
+        _tokenDigest = token is null || _jwt is not null ? null : Authenticator.HashToken(token);
         _clientCertificate = certificate;
         Address = address;
     }
@@ -70,19 +82,20 @@ internal sealed class Caller
     public RequestSource Source => new(_lastUserName ?? PlaceholderName, Api, Address);
 
     /// <summary>The user that the credentials identify now, or null.</summary>
-    public AccessUser? User => _authenticator is null ? null : FindUser(_authenticator.Users);
+    public AccessUser? User => _authenticator is null ? null : Identify(_authenticator.Users)?.User;
 
     /// <summary>
     /// The identity that is attached to this client's commands, so that the state machine can authorize them.
     /// </summary>
     public Principal Principal =>
-        User switch
-        {
-            null => _authenticator is null ? Principal.System : Principal.Anonymous,
-            // The state does not know the placeholder admin, and accepts its commands only while there are no users.
-            { Id: 0 } => Principal.Anonymous,
-            var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
-        };
+        _authenticator is null
+            ? Principal.System
+            : Identify(_authenticator.Users) switch
+            {
+                // The state does not know the placeholder admin, and accepts its commands only while it has no users.
+                null or { User.Id: 0 } => Principal.Anonymous,
+                var identity => identity.Principal,
+            };
 
     /// <summary>
     /// Whether this caller may read state that no quorum has confirmed. This is false for network clients once the
@@ -96,7 +109,7 @@ internal sealed class Caller
     /// <summary>Whether metrics and warnings may show the names of other users to this caller.</summary>
     public bool MaySeeOtherUsers => CheckPermission(Permission.Read, "") is null;
 
-    private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
+    private bool HasCredentials => _tokenDigest is not null || _jwt is not null || _clientCertificate is not null;
 
     private string PlaceholderName =>
         _authenticator switch
@@ -155,6 +168,17 @@ internal sealed class Caller
             _hasWaitedForCurrentUsers |= !isLocalRead;
         }
 
+        if (_unverifiedJwt is { } token && MustAuthenticate && User is null)
+        {
+            var verified = await _authenticator.VerifyJwtAsync(token);
+            if (verified.Error is { Code: OrdoErrorCode.Unavailable })
+            {
+                return verified.Error;
+            }
+
+            (_unverifiedJwt, _jwt, _jwtError) = (null, verified.IsError ? null : verified.Value, verified.Error);
+        }
+
         var hasFailed = HasCredentials && _authenticator.Users.Count > 0 && User is null;
         var isThrottled = hasFailed && !_authenticator.TryCountFailure(Address);
         if (isThrottled)
@@ -199,7 +223,7 @@ internal sealed class Caller
             return null;
         }
 
-        if (FindUser(users) is not { } user)
+        if (Identify(users)?.User is not { } user)
         {
             return CreateUnauthenticatedError(users);
         }
@@ -249,23 +273,56 @@ internal sealed class Caller
     public async Task<OperationError?> CatchUpSharedAsync() =>
         _authenticator is null ? null : await _authenticator.CatchUpSharedAsync();
 
-    private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
+    /// <summary>Returns a source that is canceled when the caller's token expires, for closing a stream.</summary>
+    public CancellationTokenSource CreateExpirySource() => _jwt?.CreateExpirySource() ?? new CancellationTokenSource();
+
+    private static Identity? FindByToken(IReadOnlyList<AccessUser> users, byte[] digest)
+    {
+        foreach (var user in users)
+        {
+            if (CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
+            {
+                return new Identity(user, user.TokenPrincipal);
+            }
+
+            foreach (var old in user.OldTokens)
+            {
+                if (CryptographicOperations.FixedTimeEquals(old.Hash.Span, digest))
+                {
+                    return new Identity(user, old.Principal);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Identity? Identify(IReadOnlyList<AccessUser> users)
+    {
+        var identity = _jwt is { } jwt ? jwt.Identify(users) : FindByTokenOrCertificate(users);
+        _lastUserName = identity?.User.Name ?? _lastUserName;
+        return identity;
+    }
+
+    private Identity? FindByTokenOrCertificate(IReadOnlyList<AccessUser> users)
     {
         var lookup = _lastLookup;
         if (lookup is null || !ReferenceEquals(users, lookup.Users))
         {
-            var found = _tokenDigest is { } digest
-                ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
-                : FindUserByCertificate(users);
+            var found = _tokenDigest is { } digest ? FindByToken(users, digest) : FindByCertificate(users);
             _lastLookup = lookup = new UserLookup(users, found);
-            _lastUserName = found?.Name ?? _lastUserName;
         }
 
-        return lookup.User;
+        return lookup.Identity;
     }
 
     private OperationError CreateUnauthenticatedError(IReadOnlyList<AccessUser> users)
     {
+        if ((_jwt?.DescribeRejection(users) ?? _jwtError) is { } jwtError)
+        {
+            return jwtError;
+        }
+
         if (_tokenDigest is not null)
         {
             return UnauthenticatedError with
@@ -299,16 +356,16 @@ internal sealed class Caller
     /// Finds the user that the certificate names. A revoked user's name can be reused. In that case, only certificates
     /// whose <c>NotBefore</c> time is after the revocation are accepted.
     /// </summary>
-    private AccessUser? FindUserByCertificate(IReadOnlyList<AccessUser> users)
+    private Identity? FindByCertificate(IReadOnlyList<AccessUser> users)
     {
-        var user = FindUserByCommonName(users);
-        if (user is not { CertificatesValidAfterMs: > 0 })
+        if (FindUserByCommonName(users) is not { } user)
         {
-            return user;
+            return null;
         }
 
         var validFromMs = new DateTimeOffset(_clientCertificate!.NotBefore).ToUnixTimeMilliseconds();
-        return validFromMs > user.CertificatesValidAfterMs ? user : null;
+        var isRevoked = user.CertificatesValidAfterMs > 0 && validFromMs <= user.CertificatesValidAfterMs;
+        return isRevoked ? null : new Identity(user, user.CertificatePrincipal);
     }
 
     /// <summary>
@@ -324,9 +381,10 @@ internal sealed class Caller
             .ToList();
         return names is [var name] ? users.FirstOrDefault(user => user.Name == name) : null;
     }
-
-    /// <summary>
-    /// The user that was found in a list. Both are replaced together, because threads share a caller.
-    /// </summary>
-    private sealed record UserLookup(IReadOnlyList<AccessUser> Users, AccessUser? User);
 }
+
+/// <summary>A user, and the credential with which a caller has signed in as that user.</summary>
+internal sealed record Identity(AccessUser User, Principal Principal);
+
+/// <summary>What was found in one list of users. Both are replaced together, because threads share them.</summary>
+internal sealed record UserLookup(IReadOnlyList<AccessUser> Users, Identity? Identity);

@@ -27,7 +27,7 @@ internal static class CallerMiddleware
         var connection = context.Connection;
         return new Caller(
             authenticator,
-            HashBearerToken(context),
+            GetBearerToken(context),
             connection.ClientCertificate,
             connection.RemoteIpAddress
         )
@@ -36,13 +36,13 @@ internal static class CallerMiddleware
         };
     }
 
-    private static byte[]? HashBearerToken(HttpContext context)
+    private static string? GetBearerToken(HttpContext context)
     {
         var authorization = context.Request.Headers.Authorization.ToString();
         return
             authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
             && authorization[BearerPrefix.Length..].Trim() is { Length: > 0 } token
-            ? Authenticator.HashToken(token)
+            ? token
             : null;
     }
 }

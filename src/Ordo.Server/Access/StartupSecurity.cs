@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
@@ -63,23 +64,43 @@ internal static partial class StartupSecurity
             return;
         }
 
+        if (await ReadUsersAsync(host) is [])
+        {
+            LogNoUsers(log, options.MemberId, address);
+        }
+    }
+
+    /// <summary>Logs a warning if no cluster admin has the configured admin token as its current token.</summary>
+    public static async Task WarnIfAdminTokenDiffersAsync(MemberHost host, OrdoMemberOptions options, ILogger log)
+    {
+        var hash = Convert.FromHexString(AdminTokenSetting.GetHash(options.FirstAdminToken));
+        if (
+            hash.Length > 0
+            && await ReadUsersAsync(host) is { Count: > 0 } users
+            && !users.Any(user => user.IsClusterAdmin && user.TokenHash.Span.SequenceEqual(hash))
+        )
+        {
+            LogAdminTokenDiffers(log);
+        }
+    }
+
+    /// <summary>Returns the users once a quorum has confirmed them, or null if the member stops first.</summary>
+    private static async Task<IReadOnlyList<AccessUser>?> ReadUsersAsync(MemberHost host)
+    {
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
-        while (host.Users.Count == 0 && !host.StopReasonTask.IsCompleted)
+        while (!host.StopReasonTask.IsCompleted)
         {
             // The local state is not enough, because a joining or lagging member may not have received the users yet.
-            var userCount = await host.ReadAsync(
-                state => state.AccessControl.Users.Count,
-                local: false,
-                UserCheckTimeout
-            );
-            if (userCount is { Failure: null, Value: 0 })
+            var users = await host.ReadAsync(state => state.AccessControl.Users, local: false, UserCheckTimeout);
+            if (users.Failure is null)
             {
-                LogNoUsers(log, options.MemberId, address);
-                return;
+                return users.Value;
             }
 
             await Task.WhenAny(host.StopReasonTask, Task.Delay(UserCheckRetryDelay, host.Clock));
         }
+
+        return null;
     }
 
     private static bool IsProtected(OrdoMemberOptions options, IPAddress address, bool needsAdminToken) =>
@@ -104,4 +125,13 @@ internal static partial class StartupSecurity
             + "access:adminToken accept anyone. To create an admin, run: ordo user create root --admin ''"
     )]
     private static partial void LogNoUsers(ILogger log, int memberId, IPAddress address);
+
+    [LoggerMessage(
+        EventId = 33,
+        Level = LogLevel.Warning,
+        Message = "The setting access:adminToken differs from the admin's stored token. It does not change that token, "
+            + "which it sets only when a cluster is initialized. To replace the token, run 'ordo user update admin "
+            + "--new-token'. Then put the new token's hash into the setting, or remove the setting."
+    )]
+    private static partial void LogAdminTokenDiffers(ILogger log);
 }

@@ -64,11 +64,19 @@ internal sealed class MemberWebHost(
         builder.Services.AddSingleton<AuthenticationThrottle>();
         builder.Services.AddRoutingCore();
         BrowserPolicyMiddleware.AddServices(builder.Services);
+        builder.Services.AddSingleton(_ => new JwtVerifier(
+            () => host.Users,
+            new IssuerClient(options.IssuerCaPath, options.IssuerTokenPath).FetchKeysAsync,
+            options.Clock,
+            loggerFactory.CreateLogger<JwtVerifier>()
+        ));
+        builder.Services.AddHostedService(services => services.GetRequiredService<JwtVerifier>());
         builder.Services.AddSingleton(services => new Authenticator(
             host,
             options.FirstAdminToken,
             options.RequestDeadline,
-            services.GetRequiredService<AuthenticationThrottle>()
+            services.GetRequiredService<AuthenticationThrottle>(),
+            services.GetRequiredService<JwtVerifier>()
         ));
         builder.Services.AddSingleton(services => new FlowController(
             services.GetRequiredService<Authenticator>(),
@@ -135,6 +143,7 @@ internal sealed class MemberWebHost(
         }
 
         StartupSecurity.WarnIfInsecurelyExposed(host, options, address, log);
+        _ = StartupSecurity.WarnIfAdminTokenDiffersAsync(host, options, log);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.StateMachine;
 
@@ -51,10 +52,16 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
         }
 
         var stopping = call.Host.Stopping;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, call.Cancellation, stopping);
+        using var expiry = call.Caller.CreateExpirySource();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellation,
+            call.Cancellation,
+            stopping,
+            expiry.Token
+        );
         await using var replies = Run(request, call, ending.Token).GetAsyncEnumerator(ending.Token);
         var isFirstReply = true;
-        while (await ReadNextAsync(replies, stopping) is { } result)
+        while (await ReadNextAsync(replies, stopping, expiry.Token) is { } result)
         {
             if (!result.IsError && !isFirstReply)
             {
@@ -88,7 +95,8 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
 
     private static async ValueTask<OperationResult<TReply>?> ReadNextAsync(
         IAsyncEnumerator<OperationResult<TReply>> replies,
-        CancellationToken stopping
+        CancellationToken stopping,
+        CancellationToken expiry
     )
     {
         try
@@ -98,6 +106,10 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             return OperationError.MemberStopping;
+        }
+        catch (OperationCanceledException) when (expiry.IsCancellationRequested)
+        {
+            return VerifiedJwt.ExpiredError;
         }
     }
 }

@@ -393,7 +393,7 @@ public sealed class OrdoState : IStateView
             return CommandResult.Forbidden;
         }
 
-        context = context with { User = user, IsAnonymous = sender == Principal.Anonymous };
+        context = context with { User = user, Sender = sender };
         var registration = Registry.GetCommand(definition);
         return command.SessionRequestId is { } request
             ? ExecuteInSession(request, registration, command, context)

@@ -138,6 +138,62 @@ public sealed class AccessControlTests
         Assert.NotNull(new UpdateUserCommand("shop", QuotaPercent: 0).Validate());
     }
 
+    [Fact]
+    public void Kept_tokens_stay_valid_through_a_snapshot_until_they_are_revoked()
+    {
+        _driver.Apply(new CreateUserCommand("boss", CreateHash(0), AdminRules));
+        var first = GetUser("boss").TokenPrincipal;
+        for (byte index = 1; index <= AccessUser.MaxOldTokens; index++)
+        {
+            _driver.Apply(new UpdateUserCommand("boss", CreateHash(index)) { KeepsOldTokens = true });
+        }
+
+        var oneMore = new UpdateUserCommand("boss", CreateHash(9)) { KeepsOldTokens = true };
+        Assert.Equal(CommandStatus.CredentialLimitExceeded, _driver.Apply(oneMore).Status);
+        var sameToken = new CreateUserCommand("shop", CreateHash(0), ReadRules);
+        Assert.Equal(CommandStatus.CredentialInUse, _driver.Apply(sameToken).Status);
+        _driver.Apply(new UpdateUserCommand("boss", QuotaPercent: 20));
+        Assert.True(_driver.State.Reload().AccessControl.IsAllowed(first, Permission.Admin, ""));
+
+        var revoke = new UpdateUserCommand("boss") { KeepsOldTokens = false };
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(first, revoke).Status);
+        Assert.Equal(CommandStatus.Unauthenticated, _driver.ApplyAs(first, revoke).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(GetUser("boss").TokenPrincipal, revoke).Status);
+    }
+
+    [Fact]
+    public void New_token_revokes_the_kept_ones_by_default()
+    {
+        _driver.Apply(new CreateUserCommand("boss", CreateHash(0), AdminRules));
+        _driver.Apply(new UpdateUserCommand("boss", CreateHash(1)) { KeepsOldTokens = true });
+
+        _driver.Apply(new UpdateUserCommand("boss", CreateHash(2)));
+
+        Assert.Empty(GetUser("boss").OldTokens);
+    }
+
+    [Fact]
+    public void Command_of_a_removed_binding_is_rejected_even_if_the_binding_returns()
+    {
+        var binding = new IdentityBinding("https://issuer", "ordo", "ada");
+        var bind = new UpdateUserCommand("boss") { Bind = binding };
+        var unbind = new UpdateUserCommand("boss") { Unbind = binding };
+        CreateUser("boss", AdminRules);
+        CreateUser("shop", ReadRules);
+        _driver.Apply(bind);
+        var ada = GetUser("boss").Identities[0].GetPrincipal("ada");
+        Assert.True(_driver.State.Reload().AccessControl.IsAllowed(ada, Permission.Admin, ""));
+        Assert.Equal(CommandStatus.CredentialInUse, _driver.Apply(bind with { UserName = "shop" }).Status);
+
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(ada, unbind).Status);
+        Assert.Equal(CommandStatus.BindingNotFound, _driver.Apply(unbind).Status);
+        _driver.Apply(bind);
+
+        Assert.Equal(CommandStatus.Unauthenticated, _driver.ApplyAs(ada, unbind).Status);
+    }
+
+    private static byte[] CreateHash(byte value) => [.. Enumerable.Repeat(value, AccessUser.TokenHashLength)];
+
     private AccessUser GetUser(string name) => _driver.State.AccessControl.Users.Single(user => user.Name == name);
 
     private CommandResult CreateUser(string name, params AccessRule[] rules) =>

@@ -22,19 +22,23 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
     /// <summary>The working directory of all commands. It contains the chart as <c>helm</c>.</summary>
     public TemporaryFolder Folder { get; } = new();
 
+    /// <summary>The address of the API server, which is also the issuer of its tokens.</summary>
+    public string Url { get; private set; } = "";
+
     public async Task StartAsync()
     {
         var tools = await RunAsync("which helm kubectl kube-apiserver kube-controller-manager");
         Prerequisite.Require(tools.ExitCode == 0, "Helm and the servers of Kubernetes");
         _etcd = await EtcdTestCluster.StartAsync();
         var port = TestPortAllocator.AllocateTcp();
+        Url = $"https://127.0.0.1:{port}";
         var token = Guid.NewGuid();
         SelfSignedCertificate.GeneratePemFiles(Folder.Path);
         File.WriteAllText(Folder["admission.yaml"], Admission);
         File.WriteAllText(Folder["tokens"], $"{token},test,test,system:masters");
         var setup = $"""
             cp -RL '{Repository.GetFullPath("deploy/helm")}' helm
-            kubectl config set-cluster test --server=https://127.0.0.1:{port} --certificate-authority=certificate.pem
+            kubectl config set-cluster test --server={Url} --certificate-authority=certificate.pem
             kubectl config set-credentials test --token={token}
             kubectl config set-context test --cluster=test --user=test --namespace=ordo
             kubectl config use-context test
@@ -44,9 +48,9 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
         var apiServer = $"""
             exec kube-apiserver --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port={port} \
               --etcd-servers={_etcd.Servers[0].ClientUrl} --endpoint-reconciler-type=none --token-auth-file=tokens \
-              --tls-cert-file=certificate.pem --tls-private-key-file=key.pem --service-account-issuer=test \
+              --tls-cert-file=certificate.pem --tls-private-key-file=key.pem --service-account-issuer={Url} \
               --service-account-key-file=certificate.pem --service-account-signing-key-file=key.pem \
-              --admission-control-config-file=admission.yaml
+              --authorization-mode=RBAC --admission-control-config-file=admission.yaml
             """;
         _servers.Add(Start(apiServer));
         await Eventually.TrueAsync("the API server is ready", async () =>

@@ -45,6 +45,7 @@ public sealed class RunbookTests
             "restore",
             "upgrade",
             "add-a-machine",
+            "admin-token",
             "renew-certificates",
             "everything-lost",
             "standby",

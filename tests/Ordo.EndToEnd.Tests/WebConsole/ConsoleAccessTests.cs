@@ -201,9 +201,10 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Console_works_below_a_path_of_a_proxy()
+    public async Task Console_works_below_a_path_of_a_proxy_that_adds_the_token()
     {
         Prerequisite.Require(File.Exists("/usr/sbin/haproxy"), "the package haproxy");
+        var token = (await Cluster.RunOrdoAndGetOutputAsync("user", "create", "boss", "--admin", "")).Single();
         var address = $"127.0.0.1:{TestPortAllocator.AllocateTcp()}";
         File.WriteAllLines(
             Path.Combine(Cluster.WorkingDirectory, "proxy.conf"),
@@ -212,6 +213,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
                 "mode http",
                 $"bind {address}",
                 @"http-request replace-path /tools/ordo(.*) \1",
+                $"http-request set-header Authorization 'Bearer {token}'",
                 $"server member {Address}",
             ]
         );
@@ -229,6 +231,8 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await console.RunAsync("Create sequence", ("Name", "tickets"));
         await console.Page.ReloadAsync();
         await console.ShowsAsync("none yet");
+        await Expect(console.Header).ToContainTextAsync("boss");
+        await Expect(console.Button("Sign out")).ToHaveCountAsync(0);
     }
 
     private static async Task<string> CreateUserAsync(ConsolePage console, params (string, string)[] fields)

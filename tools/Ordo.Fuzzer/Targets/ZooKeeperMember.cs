@@ -20,6 +20,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly AuthenticationThrottle _throttle = new();
+    private readonly JwtVerifier _jwts;
     private readonly MemberHost _host;
     private readonly ZooKeeperServer _server;
 
@@ -38,7 +39,8 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             DataDirectory = DataDirectory,
         };
         _host = MemberHost.Open(hostOptions, NullLoggerFactory.Instance, new MemoryDisk());
-        var authenticator = new Authenticator(_host, firstAdminToken: "", Timeout, _throttle);
+        _jwts = new JwtVerifier(() => [], new IssuerClient("", "").FetchKeysAsync, _host.Clock, NullLogger.Instance);
+        var authenticator = new Authenticator(_host, firstAdminToken: "", Timeout, _throttle, _jwts);
         _server = new ZooKeeperServer(
             _host,
             options,
@@ -80,6 +82,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
         await _host.DisposeAsync();
         _server.Dispose();
         _throttle.Dispose();
+        _jwts.Dispose();
         Socket.Dispose();
     }
 

@@ -191,7 +191,14 @@ internal sealed partial class CommandGenerator
         if (state.AccessControl.Users is { Count: > 0 } users)
         {
             var user = users[_random.Next(users.Count)];
-            _principals.Add(PickOneOf(user.TokenPrincipal, user.CertificatePrincipal));
+            Principal[] credentials =
+            [
+                user.TokenPrincipal,
+                user.CertificatePrincipal,
+                .. user.OldTokens.Select(token => token.Principal),
+                .. user.Identities.Select(identity => identity.GetPrincipal("subject")),
+            ];
+            _principals.Add(PickOneOf(credentials));
         }
 
         return _random.NextBool(0.8) ? _principals[^1] : _principals[_random.Next(_principals.Count)];
@@ -452,7 +459,14 @@ internal sealed partial class CommandGenerator
         new(PickUserName(), PickTokenHash(), PickRules(), PickQuotaPercent());
 
     private UpdateUserCommand GenerateUpdateUser() =>
-        new(PickUserName(), PickTokenHash(), _random.NextBool(0.3) ? null : PickRules(), PickQuotaPercent());
+        new(PickUserName(), PickTokenHash(), _random.NextBool(0.3) ? null : PickRules(), PickQuotaPercent())
+        {
+            KeepsOldTokens = PickOneOf<bool?>(null, true, false),
+            Bind = _random.NextBool(0.5) ? PickBinding() : null,
+            Unbind = _random.NextBool(0.2) ? PickBinding() : null,
+        };
+
+    private IdentityBinding PickBinding() => new("https://issuer", "ordo", Subject: "", $"group.{_random.Next(3)}");
 
     private string PickUserName() => $"{GeneratedNamePrefix}user.{_random.Next(3)}";
 

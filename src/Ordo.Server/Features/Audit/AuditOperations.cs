@@ -43,7 +43,7 @@ internal static class AuditOperations
     }
 
     private static Protocol.V1.AuditRecord ToRecord(StateMachine.AuditRecord record) =>
-        new()
+        new Protocol.V1.AuditRecord
         {
             Offset = record.Offset,
             Time = ProtobufTime.ToTimestamp(record.TimeMs),
@@ -51,5 +51,6 @@ internal static class AuditOperations
             Action = record.Action,
             Name = record.Name,
             Details = { record.Details.ToDictionary() },
-        };
+            Subject = record.Subject ?? "",
+        }.WithoutEmptyFields();
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
+using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
@@ -62,8 +63,8 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
 
     /// <summary>Serves a stream until the client has sent its last frame and has received every reply.</summary>
     /// <remarks>
-    /// When the member stops, every item that was submitted still gets its reply. The client can therefore conclude
-    /// that an item without a reply was not executed.
+    /// When the member stops or the token expires, every item that was submitted still gets its reply. The client can
+    /// therefore conclude that an item without a reply was not executed.
     /// </remarks>
     public static async Task<OperationError?> RunAsync(
         IDuplexStream<ExecuteRequest, ExecuteResponse> stream,
@@ -87,7 +88,9 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private async Task<OperationError?> RunAsync()
     {
         var stopping = call.Host.Stopping;
-        using var stopRegistration = stopping.UnsafeRegister(
+        using var expiry = call.Caller.CreateExpirySource();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, expiry.Token);
+        using var endRegistration = ending.Token.UnsafeRegister(
             static self => ((RequestStream)self!).StopAcceptingRequests(),
             this
         );
@@ -111,7 +114,12 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
 
         await sending;
-        return stopping.IsCancellationRequested ? OperationError.MemberStopping : null;
+        if (stopping.IsCancellationRequested)
+        {
+            return OperationError.MemberStopping;
+        }
+
+        return expiry.IsCancellationRequested ? VerifiedJwt.ExpiredError : null;
     }
 
     private async Task<OperationError?> ReceiveRequestsAsync()

@@ -19,9 +19,18 @@ internal static class UserErrors
                 $"The user '{((UserCommand)command).UserName}' exists with other settings. Update the user, or choose "
                     + "another name."
             ),
-            CommandStatus.TokenInUse => new(
+            CommandStatus.CredentialInUse => new(
                 OrdoErrorCode.AlreadyExists,
-                "Another user has this token. Generate a new token for each user."
+                "Another user has this token or identity. Generate a new token, or unbind the identity first."
+            ),
+            CommandStatus.CredentialLimitExceeded => new(
+                OrdoErrorCode.Rejected,
+                $"A user can have {AccessUser.MaxOldTokens} old tokens and {AccessUser.MaxIdentities} identities. "
+                    + "Revoke the old tokens, or bind a group instead of its subjects."
+            ),
+            CommandStatus.BindingNotFound => new(
+                OrdoErrorCode.NotFound,
+                "The user does not have this identity. 'ordo user get NAME' lists its identities."
             ),
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.Rejected,

@@ -60,13 +60,19 @@ internal static class UserOperations
 
     public static readonly CommandOperation<UpdateUserRequest, User> Update = new()
     {
-        Validate = request => request.HasTokenSha256 ? ValidateHash(request.TokenSha256) : null,
+        Validate = ValidateUpdate,
         ToCommand = request => new UpdateUserCommand(
             request.Name,
             ParseHash(request.TokenSha256),
             request.Permissions is null ? null : ToRules(request.Permissions),
             request.HasQuotaPercent ? ToInt32(request.QuotaPercent) : null
-        ),
+        )
+        {
+            KeepsOldTokens =
+                request.OldTokens == OldTokenAction.Unspecified ? null : request.OldTokens == OldTokenAction.Keep,
+            Bind = ToBinding(request.Bind),
+            Unbind = ToBinding(request.Unbind),
+        },
         ToReply = (request, _) => new User { Name = request.Name, Permissions = new() },
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
         HasPriority = true,
@@ -77,6 +83,33 @@ internal static class UserOperations
         ToCommand = request => new DeleteUserCommand(request.Name),
         HasPriority = true,
     };
+
+    private static string? ValidateUpdate(UpdateUserRequest request)
+    {
+        if (!Enum.IsDefined(request.OldTokens))
+        {
+            return "Invalid oldTokens. Use keep or revoke.";
+        }
+
+        if (request.Bind is { Issuer: var issuer } && !IssuerClient.IsValidIssuer(issuer))
+        {
+            return $"Invalid issuer {ClientInputText.QuoteAndTruncate(issuer)}. Use the https URL in the tokens' claim 'iss'.";
+        }
+
+        return request.HasTokenSha256 ? ValidateHash(request.TokenSha256) : null;
+    }
+
+    private static IdentityBinding? ToBinding(UserIdentity? identity) =>
+        identity is null ? null : new(identity.Issuer, identity.Audience, identity.Subject, identity.Group);
+
+    private static UserIdentity ToIdentity(IdentityBinding binding) =>
+        new UserIdentity
+        {
+            Issuer = binding.Issuer,
+            Audience = binding.Audience,
+            Subject = binding.Subject,
+            Group = binding.Group,
+        }.WithoutEmptyFields();
 
     /// <remarks>The message does not quote the value, which could be a token that was sent by mistake.</remarks>
     private static string? ValidateHash(string text) =>
@@ -127,6 +160,8 @@ internal static class UserOperations
                 Backup = GetPrefixes(user, Permission.Backup).Any(),
             },
             QuotaPercent = (uint)user.EffectiveQuotaPercent,
+            OldTokenCount = (uint)user.OldTokens.Count,
+            Identities = { user.Identities.Select(identity => ToIdentity(identity.Binding)) },
         };
 
     private static IEnumerable<string> GetPrefixes(AccessUser user, Permission permission) =>

@@ -38,7 +38,9 @@ internal sealed class RequestBinder
             .Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>())
             .SelectMany(Flatten)
             .Where(parameter => !FieldBinder.IsObject(parameter.Field))
-            .ToDictionary(parameter => parameter.Field.JsonName, StringComparer.OrdinalIgnoreCase);
+            .GroupBy(parameter => parameter.Field.JsonName)
+            .Where(sameName => sameName.Count() == 1) // An ambiguous field needs the body.
+            .ToDictionary(sameName => sameName.Key, sameName => sameName.Single(), StringComparer.OrdinalIgnoreCase);
         Headers = route.IsWrite ? new HeaderBinder(type, route.OmittedFields) : null;
     }
 

@@ -33,7 +33,7 @@ internal sealed class ZooKeeperClient : IDisposable
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
-        Caller = new Caller(services.Authenticator, tokenDigest: null, certificate, Address) { Api = "zookeeper" };
+        Caller = new Caller(services.Authenticator, token: null, certificate, Address) { Api = "zookeeper" };
         if (Address.AddressFamily == AddressFamily.InterNetwork)
         {
             Identity = Identity with { Ipv4Address = BinaryPrimitives.ReadUInt32BigEndian(Address.GetAddressBytes()) };
@@ -134,10 +134,7 @@ internal sealed class ZooKeeperClient : IDisposable
         var userName = parts[0];
         if (Access is null && parts is [_, var token] && await UserExistsAsync(userName))
         {
-            var caller = new Caller(_services.Authenticator, Authenticator.HashToken(token), certificate: null, Address)
-            {
-                Api = Caller.Api,
-            };
+            var caller = new Caller(_services.Authenticator, token, certificate: null, Address) { Api = Caller.Api };
             var error = await caller.AuthorizeAsync(Permission.None, "", isLocalRead: false);
             if (error is { Code: OrdoErrorCode.Unavailable })
             {
@@ -145,9 +142,10 @@ internal sealed class ZooKeeperClient : IDisposable
                 throw new DisconnectException(error.Message);
             }
 
-            if (error is not null || caller.User?.Name != userName)
+            // A ZooKeeper client cannot replace its password, so it would lose its session when a JWT expires.
+            if (error is not null || caller.User?.Name != userName || caller.Principal.Kind == PrincipalKind.Jwt)
             {
-                var reason = $"The password is not the token of the user '{userName}'.";
+                var reason = $"The password is not the static token of the user '{userName}'.";
                 _services.Host.SecurityLog.Write(caller.Source, "SignIn", OrdoErrorCode.Unauthenticated, reason);
                 return false;
             }

@@ -156,6 +156,14 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting(SettingKeys.AdminToken, IsSecret = true), OptionalToken]
     internal string FirstAdminToken { get; set; } = "";
 
+    /// <summary>A PEM file with CAs that verify OpenID Connect issuers, in addition to those of the system.</summary>
+    [Setting(SettingKeys.IssuerCa)]
+    internal string IssuerCaPath { get; set; } = "";
+
+    /// <summary>A file with a JWT that the member sends when it fetches the keys of that token's own issuer.</summary>
+    [Setting(SettingKeys.IssuerTokenFile)]
+    internal string IssuerTokenPath { get; set; } = "";
+
     /// <summary>Whether a new cluster may listen on a non-loopback address without TLS and an admin.</summary>
     [Setting("insecure", Scope = SettingScope.Standalone)]
     internal bool AllowsInsecureInitialization { get; set; }

@@ -21,6 +21,8 @@ internal static class SettingKeys
     public const string TlsKey = "tls:key";
     public const string TlsCa = "tls:ca";
     public const string AdminToken = "access:adminToken";
+    public const string IssuerCa = "access:issuerCa";
+    public const string IssuerTokenFile = "access:issuerTokenFile";
     public const string MemberZooKeeperPort = "zookeeperPort";
     public const string ZooKeeperPort = "zookeeper:port";
     public const string ZooKeeperSuperUser = "zookeeper:super";

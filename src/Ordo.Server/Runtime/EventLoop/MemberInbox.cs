@@ -45,7 +45,7 @@ internal sealed class MemberInbox
     public bool TryPostRequest(MemberInput request)
     {
         var sender = request is SubmitCommandInput submit
-            ? new Sender(submit.Principal, submit.Command.IsRenewal, Flow: null)
+            ? new Sender(submit.Principal.WithoutSubject(), submit.Command.IsRenewal, Flow: null)
             : new Sender(Principal: null, IsRenewal: false, SynchronizationContext.Current as Flow);
         bool mustWake;
         lock (_lock)

@@ -60,7 +60,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         {
             PrincipalKind.System => true,
             PrincipalKind.Anonymous => Users.Count == 0,
-            _ => _usersByPrincipal.TryGetValue(principal, out user),
+            _ => _usersByPrincipal.TryGetValue(principal.WithoutSubject(), out user),
         };
     }
 
@@ -91,11 +91,37 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
             _ => false,
         };
 
-    private static bool HasSameToken(AccessUser first, AccessUser second) =>
-        first.TokenHash.Span.SequenceEqual(second.TokenHash.Span);
+    private static bool HasToken(AccessUser user, ReadOnlyMemory<byte> hash) =>
+        user.TokenHash.Span.SequenceEqual(hash.Span)
+        || user.OldTokens.Any(old => old.Hash.Span.SequenceEqual(hash.Span));
+
+    private static bool HasBinding(AccessUser user, IdentityBinding binding) =>
+        user.Identities.Any(identity => identity.Binding == binding);
+
+    private static AccessUser UpdateTokens(AccessUser user, UpdateUserCommand request, ulong position)
+    {
+        var hash = request.TokenHash;
+        var isNew = !hash.IsEmpty && !hash.Span.SequenceEqual(user.TokenHash.Span);
+        var oldTokens = user.OldTokens.ToList();
+        if (isNew)
+        {
+            if (!user.TokenHash.IsEmpty)
+            {
+                oldTokens.Add(new OldToken(user.TokenId, user.TokenHash));
+            }
+
+            // A new token gets a new ID, so that commands that were sent with a revoked token are rejected. An old
+            // token that becomes the current one again keeps its ID, because it was never revoked.
+            var returning = oldTokens.Find(old => old.Hash.Span.SequenceEqual(hash.Span));
+            user = user with { TokenHash = hash, TokenId = oldTokens.Remove(returning) ? returning.Id : position };
+        }
+
+        var keepsOldTokens = request.KeepsOldTokens ?? hash.IsEmpty;
+        return user with { OldTokens = keepsOldTokens ? oldTokens.ToArray() : [] };
+    }
 
     private static bool HasSameSettings(AccessUser first, AccessUser second) =>
-        HasSameToken(first, second)
+        first.TokenHash.Span.SequenceEqual(second.TokenHash.Span)
         && first.Rules.SequenceEqual(second.Rules)
         && first.EffectiveQuotaPercent == second.EffectiveQuotaPercent;
 
@@ -129,18 +155,32 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
             return CommandResult.FromStatus(CommandStatus.UserNotFound);
         }
 
-        // A new token gets a new ID, so that commands that were sent with the old token are rejected.
-        if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
+        var identities = user.Identities.ToList();
+        if (request.Unbind is { } unbind && identities.RemoveAll(identity => identity.Binding == unbind) == 0)
         {
-            user = user with { TokenHash = request.TokenHash, TokenId = context.LogPosition };
+            return CommandResult.FromStatus(CommandStatus.BindingNotFound);
         }
 
-        user = user with
+        if (request.Bind is { } bind && !identities.Exists(identity => identity.Binding == bind))
+        {
+            // Every token of a shared binding would match both users, and would therefore be rejected.
+            if (Users.Any(other => other.Name != user.Name && HasBinding(other, bind)))
+            {
+                return CommandResult.FromStatus(CommandStatus.CredentialInUse);
+            }
+
+            identities.Add(new BoundIdentity(context.LogPosition, bind));
+        }
+
+        user = UpdateTokens(user, request, context.LogPosition) with
         {
             Rules = request.Rules ?? user.Rules,
             QuotaPercent = request.QuotaPercent ?? user.QuotaPercent,
+            Identities = identities.ToArray(),
         };
-        return Store(user, CommandResult.Ok());
+        return user.OldTokens.Count > AccessUser.MaxOldTokens || identities.Count > AccessUser.MaxIdentities
+            ? CommandResult.FromStatus(CommandStatus.CredentialLimitExceeded)
+            : Store(user, CommandResult.Ok());
     }
 
     private CommandResult Delete(DeleteUserCommand request, CommandContext context)
@@ -171,9 +211,9 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         }
 
         // A shared token would identify only one of its users, which could lock out the last admin.
-        if (!user.TokenHash.IsEmpty && Users.Any(other => other.Name != user.Name && HasSameToken(other, user)))
+        if (!user.TokenHash.IsEmpty && Users.Any(other => other.Name != user.Name && HasToken(other, user.TokenHash)))
         {
-            return CommandResult.FromStatus(CommandStatus.TokenInUse);
+            return CommandResult.FromStatus(CommandStatus.CredentialInUse);
         }
 
         _rows.Set(user.Name, new UserRow(user));
@@ -194,6 +234,22 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
             TokenId = fields.ReadVarUInt64(),
             CertificatesValidAfterMs = (long)fields.ReadVarUInt64(),
         };
+        var oldTokens = new OldToken[fields.ReadBoundedVarInt32(AccessUser.MaxOldTokens)];
+        for (var index = 0; index < oldTokens.Length; index++)
+        {
+            oldTokens[index] = new OldToken(
+                fields.ReadVarUInt64(),
+                fields.ReadBytes(AccessUser.TokenHashLength).ToArray()
+            );
+        }
+
+        var identities = new BoundIdentity[fields.ReadBoundedVarInt32(AccessUser.MaxIdentities)];
+        for (var index = 0; index < identities.Length; index++)
+        {
+            identities[index] = new BoundIdentity(fields.ReadVarUInt64(), IdentityBinding.Read(ref fields));
+        }
+
+        user = user with { OldTokens = oldTokens, Identities = identities };
         if (fields.HasFailed || (Users.Count > 0 && string.CompareOrdinal(Users[^1].Name, user.Name) >= 0))
         {
             return false;
@@ -212,6 +268,15 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         {
             _usersByPrincipal[user.TokenPrincipal] = user;
             _usersByPrincipal[user.CertificatePrincipal] = user;
+            foreach (var token in user.OldTokens)
+            {
+                _usersByPrincipal[token.Principal] = user;
+            }
+
+            foreach (var identity in user.Identities)
+            {
+                _usersByPrincipal[new Principal(PrincipalKind.Jwt, identity.Id)] = user;
+            }
         }
     }
 
@@ -226,6 +291,19 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
             writer.WriteVarUInt64(User.Id);
             writer.WriteVarUInt64(User.TokenId);
             writer.WriteVarUInt64((ulong)User.CertificatesValidAfterMs);
+            writer.WriteVarUInt64((ulong)User.OldTokens.Count);
+            foreach (var token in User.OldTokens)
+            {
+                writer.WriteVarUInt64(token.Id);
+                writer.WriteBytes(token.Hash.Span);
+            }
+
+            writer.WriteVarUInt64((ulong)User.Identities.Count);
+            foreach (var identity in User.Identities)
+            {
+                writer.WriteVarUInt64(identity.Id);
+                identity.Binding.WriteTo(writer);
+            }
         }
     }
 }

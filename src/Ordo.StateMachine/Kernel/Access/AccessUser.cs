@@ -98,13 +98,31 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
     }
 }
 
+/// <summary>A token that has been replaced, but stays valid until an admin revokes it.</summary>
+/// <param name="Id">The <see cref="AccessUser.TokenId"/> that the token had.</param>
+public readonly record struct OldToken(ulong Id, ReadOnlyMemory<byte> Hash)
+{
+    public Principal Principal => new(PrincipalKind.Token, Id);
+}
+
+/// <summary>One binding of a user.</summary>
+/// <param name="Id">The log position of the command that has added the binding.</param>
+public readonly record struct BoundIdentity(ulong Id, IdentityBinding Binding)
+{
+    public Principal GetPrincipal(string subject) => new(PrincipalKind.Jwt, Id, subject);
+}
+
 /// <summary>A user of the cluster.</summary>
-/// <param name="TokenHash">The SHA-256 hash of the user's token, or empty if the user has only a certificate.</param>
+/// <param name="TokenHash">The SHA-256 hash of the user's token, or empty if the user has no static token.</param>
 public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IReadOnlyList<AccessRule> Rules)
 {
     public const int TokenHashLength = 32;
 
     public const int MaxUsers = 1000;
+
+    public const int MaxOldTokens = 3;
+
+    public const int MaxIdentities = 20;
 
     private const int MaxRules = 100;
 
@@ -130,6 +148,10 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// certificate is accepted only if its validity begins after this time.
     /// </summary>
     public long CertificatesValidAfterMs { get; init; }
+
+    public IReadOnlyList<OldToken> OldTokens { get; init; } = [];
+
+    public IReadOnlyList<BoundIdentity> Identities { get; init; } = [];
 
     public Principal TokenPrincipal => new(PrincipalKind.Token, TokenId);
 

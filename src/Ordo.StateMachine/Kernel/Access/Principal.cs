@@ -13,11 +13,14 @@ public enum PrincipalKind : byte
     /// </summary>
     Anonymous = 1,
 
-    /// <summary>A client that sent a token. The principal's ID is an <see cref="AccessUser.TokenId"/>.</summary>
+    /// <summary>A client that sent a static token. The ID is that of the current token or of an old one.</summary>
     Token = 2,
 
     /// <summary>A client that sent a certificate. The principal's ID is an <see cref="AccessUser.Id"/>.</summary>
     Certificate = 3,
+
+    /// <summary>A client that sent a JSON Web Token. The ID is that of a <see cref="BoundIdentity"/>.</summary>
+    Jwt = 4,
 }
 
 /// <summary>
@@ -29,7 +32,8 @@ public enum PrincipalKind : byte
 /// is applied, a principal holds the ID of the credential instead of a user name. These IDs are never reused. A
 /// credential that has been revoked or replaced by then is rejected, even if a new user has the same name.
 /// </remarks>
-public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId = 0)
+/// <param name="Subject">The subject of a JSON Web Token, or null. It serves only the audit log.</param>
+public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId = 0, string? Subject = null)
 {
     public static Principal System => new(PrincipalKind.System);
 
@@ -38,18 +42,33 @@ public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId =
     /// <summary>Whether the sender authenticated as a user, with a token or a certificate.</summary>
     public bool IsUser => Kind >= PrincipalKind.Token;
 
-    internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
-        new(kind, kind >= PrincipalKind.Token ? reader.ReadVarUInt64() : 0);
+    /// <summary>Whether the kind is known, and the principal has a valid subject exactly if it needs one.</summary>
+    public bool IsValid =>
+        Kind == PrincipalKind.Jwt
+            ? IdentityBinding.IsValidField(Subject ?? "")
+            : Kind < PrincipalKind.Jwt && Subject is null;
 
-    /// <summary>
-    /// Writes the credential ID if the principal is a user. <see cref="CommandHeader"/> writes the principal's kind
-    /// separately, in its flags.
-    /// </summary>
-    internal void WriteCredentialId(ByteWriter writer)
+    /// <summary>Returns only the credential, which all subjects of a group share.</summary>
+    public Principal WithoutSubject() => this with { Subject = null };
+
+    internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
+        new(
+            kind,
+            kind >= PrincipalKind.Token ? reader.ReadVarUInt64() : 0,
+            kind == PrincipalKind.Jwt ? reader.ReadString() : null
+        );
+
+    /// <summary>Writes all fields but the kind, which is among the flags of the <see cref="CommandHeader"/>.</summary>
+    internal void WriteFields(ByteWriter writer)
     {
         if (IsUser)
         {
             writer.WriteVarUInt64(CredentialId);
+        }
+
+        if (Kind == PrincipalKind.Jwt)
+        {
+            writer.WriteString(Subject!);
         }
     }
 }

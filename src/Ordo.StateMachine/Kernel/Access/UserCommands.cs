@@ -62,13 +62,38 @@ public sealed record UpdateUserCommand(
 {
     internal static CommandDefinition<UpdateUserCommand> Definition { get; } = new(kind: 65, Permission.Admin, Read);
 
+    /// <summary>
+    /// Whether the tokens other than the newest one stay valid. By default, only a new token revokes them.
+    /// </summary>
+    public bool? KeepsOldTokens { get; init; }
+
+    /// <summary>The binding to add, or null.</summary>
+    public IdentityBinding? Bind { get; init; }
+
+    /// <summary>The binding to remove, or null. The user must have it.</summary>
+    public IdentityBinding? Unbind { get; init; }
+
     private AccessUser Fields => new(UserName, TokenHash, Rules ?? []) { QuotaPercent = QuotaPercent ?? 0 };
 
-    public override string? Validate() => Fields.Validate() ?? ValidateNotEmpty(Rules, QuotaPercent);
+    public override string? Validate() =>
+        Fields.Validate() ?? ValidateNotEmpty(Rules, QuotaPercent) ?? Bind?.Validate() ?? Unbind?.Validate();
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => Fields.WriteTo(writer);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        Fields.WriteTo(writer);
+        writer.WriteBool(KeepsOldTokens is not null);
+        if (KeepsOldTokens is { } keeps)
+        {
+            writer.WriteBool(keeps);
+        }
+
+        writer.WriteBool(Bind is not null);
+        Bind?.WriteTo(writer);
+        writer.WriteBool(Unbind is not null);
+        Unbind?.WriteTo(writer);
+    }
 
     private static UpdateUserCommand Read(string targetName, ref ByteReader reader)
     {
@@ -78,7 +103,12 @@ public sealed record UpdateUserCommand(
             fields.TokenHash,
             fields.Rules.Count == 0 ? null : fields.Rules,
             fields.QuotaPercent == 0 ? null : fields.QuotaPercent
-        );
+        )
+        {
+            KeepsOldTokens = reader.ReadBool() ? reader.ReadBool() : null,
+            Bind = reader.ReadBool() ? IdentityBinding.Read(ref reader) : null,
+            Unbind = reader.ReadBool() ? IdentityBinding.Read(ref reader) : null,
+        };
     }
 }
 

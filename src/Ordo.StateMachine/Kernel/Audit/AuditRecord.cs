@@ -15,6 +15,9 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
 {
     public string User { get; init; } = AuditRules.SystemUser;
 
+    /// <summary>The subject of the JSON Web Token with which the user has signed in, or null.</summary>
+    public string? Subject { get; init; }
+
     /// <summary>The time in Unix milliseconds, according to the member that received the request.</summary>
     public long TimeMs { get; init; }
 
@@ -54,6 +57,7 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
             )
             {
                 User = root.GetProperty("user").ToString(),
+                Subject = root.TryGetProperty("subject", out var subject) ? subject.ToString() : null,
                 TimeMs = TimestampFormat.Parse(root.GetProperty("time").GetString()) ?? throw new FormatException(),
                 Offset = offset,
             };
@@ -76,6 +80,11 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
         json.WriteStartObject();
         json.WriteString("time", TimestampFormat.Format(TimeMs));
         json.WriteString("user", User);
+        if (Subject is not null)
+        {
+            json.WriteString("subject", Subject);
+        }
+
         json.WriteString("action", Action);
         json.WriteString("name", Name);
         json.WriteStartObject("details");

@@ -16,11 +16,12 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     /// </summary>
     public long WallClockMs { get; init; }
 
-    /// <summary>Whether the sender is a client of a cluster without users.</summary>
-    public bool IsAnonymous { private get; init; }
+    /// <summary>How the sender was authenticated. Permissions come from <see cref="User"/>.</summary>
+    public Principal Sender { get; init; }
 
     /// <summary>The name of the sender in an audit record.</summary>
-    public string SenderName => User?.Name ?? (IsAnonymous ? AuditRules.AnonymousUser : AuditRules.SystemUser);
+    public string SenderName =>
+        User?.Name ?? (Sender == Principal.Anonymous ? AuditRules.AnonymousUser : AuditRules.SystemUser);
 
     /// <summary>The list that receives the events, or null to discard them.</summary>
     public List<StateEvent>? Events { private get; init; }

@@ -19,7 +19,7 @@ internal readonly record struct CommandHeader(
 {
     private const byte HasSessionRequestIdFlag = 1;
     private const int PrincipalKindShift = 1;
-    private const byte HasFenceFlag = 8;
+    private const byte HasFenceFlag = 16;
 
     /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
     public string? Validate()
@@ -48,7 +48,7 @@ internal readonly record struct CommandHeader(
         var fenceFlag = Fence is null ? 0 : HasFenceFlag;
         writer.WriteByte((byte)(sessionFlag | fenceFlag | ((int)Principal.Kind << PrincipalKindShift)));
         SessionRequestId?.WriteTo(writer);
-        Principal.WriteCredentialId(writer);
+        Principal.WriteFields(writer);
         Fence?.WriteTo(writer);
     }
 
@@ -67,7 +67,7 @@ internal readonly record struct CommandHeader(
         var principal = Principal.Read((PrincipalKind)((flags & ~HasFenceFlag) >> PrincipalKindShift), ref reader);
         var fence = (flags & HasFenceFlag) != 0 ? CommandFence.Read(ref reader) : null;
         var header = new CommandHeader(origin, clusterTimeMs, session, wallClockMs, principal, fence);
-        if (header.Validate() is not null || principal.Kind > PrincipalKind.Certificate)
+        if (header.Validate() is not null || !principal.IsValid)
         {
             reader.MarkFailed();
         }

@@ -26,7 +26,14 @@ internal static class AuditPolicy
             UserCommand user => DescribeUserChange(user),
             _ => DescribeSequenceChange(command, state) ?? DescribeOtherChange(command, state, context),
         };
-        return record is null ? null : record with { User = context.SenderName, TimeMs = context.WallClockMs };
+        return record is null
+            ? null
+            : record with
+            {
+                User = context.SenderName,
+                Subject = context.Sender.Subject,
+                TimeMs = context.WallClockMs,
+            };
     }
 
     /// <param name="context">See <see cref="StateModule.OnRestore"/>.</param>
@@ -211,7 +218,18 @@ internal static class AuditPolicy
                 update.UserName,
                 ("permissions", update.Rules?.Select(FormatRule)),
                 ("quotaPercent", update.QuotaPercent),
-                ("token", update.TokenHash.IsEmpty ? null : "set")
+                ("token", update.TokenHash.IsEmpty ? null : "set"),
+                (
+                    "oldTokens",
+                    update.KeepsOldTokens switch
+                    {
+                        true => "kept",
+                        false => "revoked",
+                        null => null,
+                    }
+                ),
+                ("bind", update.Bind),
+                ("unbind", update.Unbind)
             ),
             DeleteUserCommand delete => Record("user.delete", delete.UserName),
             _ => throw new UnreachableException(),

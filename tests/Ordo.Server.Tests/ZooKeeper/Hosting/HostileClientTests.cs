@@ -356,8 +356,8 @@ public sealed class HostileClientTests : IAsyncLifetime
     private Flow GetFlow(string user)
     {
         var services = _member.Server.Services;
-        var digest = Authenticator.HashToken($"token-of-{user}");
-        var caller = new Caller(services.GetRequiredService<Authenticator>(), digest, null, null) { Api = "test" };
+        var token = $"token-of-{user}";
+        var caller = new Caller(services.GetRequiredService<Authenticator>(), token, null, null) { Api = "test" };
         return services.GetRequiredService<FlowController>().GetFlows(caller).Ordinary;
     }
 

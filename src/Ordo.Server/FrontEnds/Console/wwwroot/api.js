@@ -54,7 +54,12 @@ export function withQuery(path, query = {}) {
 async function request(method, path, { query, headers, body, signal } = {}) {
   const authorization = getToken() ? { Authorization: `Bearer ${getToken()}` } : {};
   const options = { method, body, signal, cache: 'no-store', headers: { ...authorization, ...headers } };
-  const response = await fetch(withQuery(path, { ...query, int64: 'string' }), options).catch(throwNoResponse);
+  const url = withQuery(path, { ...query, int64: 'string' });
+  const response = await fetch(url, { ...options, redirect: 'manual' }).catch(throwNoResponse);
+  if (response.type === 'opaqueredirect') {
+    // Ordo never redirects, so this comes from a sign-in proxy. Only a new page can follow it.
+    throw new ApiError('Your session with the sign-in proxy has ended. Reload the page.', 403, 'forbidden');
+  }
   if (!response.ok) {
     const problem = await response.json().catch(() => ({}));
     throw new ApiError(

@@ -6,7 +6,7 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys)
 {
     /// <summary>The version of all keys and values below a prefix.</summary>
-    private const long FormatVersion = 17;
+    private const long FormatVersion = 18;
     private const string FormatKey = "format";
     private const string ClusterIdKey = "cluster";
 

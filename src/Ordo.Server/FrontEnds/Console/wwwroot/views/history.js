@@ -12,7 +12,7 @@ const describeDetails = ({ details = {} }) =>
 
 const columns = [
   ['Time', record => formatTime(record.time), 'compact'],
-  ['User', record => record.user],
+  ['User', ({ user, subject }) => (subject ? `${user} (${subject})` : user)],
   ['Change', record => record.action.slice(actionPrefix.length)],
   ['Details', describeDetails],
 ];

@@ -47,7 +47,7 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
   const columns = [
     ['Name', user => (user.name === self ? `${user.name} (you)` : user.name)],
     ['Permissions', permissionList],
-    ['Signs in with', user => (user.hasToken ? 'token' : 'certificate')],
+    ['Signs in with', describeCredentials],
     ['Quota', user => (user.quotaPercent < 100 ? `${user.quotaPercent}%` : 'no limit'), 'number'],
     ['Quota use', quotaUse],
     ['Actions', userActions, 'buttons'],
@@ -147,6 +147,12 @@ async function throwIfChanged({ name, permissions }, signal) {
   if (JSON.stringify(current.permissions) !== JSON.stringify(permissions)) {
     throw new Error(`The user '${name}' was changed after you opened this dialog. Nothing was saved.`);
   }
+}
+
+function describeCredentials({ hasToken, oldTokenCount, identities = [] }) {
+  const tokens = oldTokenCount > 0 ? `token and ${oldTokenCount} old` : 'token';
+  const bound = identities.map(({ issuer, subject, group }) => `${subject ?? `group ${group}`} at ${issuer}`);
+  return [...(hasToken ? [tokens] : []), ...bound].join(', ') || 'certificate';
 }
 
 /** The token is generated here, and the cluster receives only its hash. */

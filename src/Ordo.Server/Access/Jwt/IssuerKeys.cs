@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.Tokens;
+
+namespace Ordo.Server.Access;
+
+/// <summary>The signing keys of one issuer, as this member has last fetched them. It is thread-safe.</summary>
+/// <remarks>
+/// The library's <c>ConfigurationManager</c> refreshes in the background, so it would reject the first tokens of a new
+/// key. Here, those tokens wait for the next fetch.
+/// </remarks>
+internal sealed partial class IssuerKeys(
+    string issuer,
+    Func<Task<ICollection<SecurityKey>>> fetch,
+    TimeProvider clock,
+    ILogger log
+)
+{
+    /// <summary>The pause after each fetch, which keeps forged tokens from flooding the issuer.</summary>
+    public static readonly TimeSpan MinFetchInterval = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _lock = new();
+    private Task _pause = Task.CompletedTask;
+    private Task<bool>? _nextFetch;
+    private string? _lastFailure;
+    private volatile SecurityKey[] _keys = [];
+
+    /// <summary>A key stays the same object for as long as the issuer publishes it.</summary>
+    public SecurityKey[] Keys => _keys;
+
+    /// <summary>Waits for a fetch that starts after this call. If it fails, the keys stay, and the result is false.</summary>
+    public Task<bool> RefreshAsync()
+    {
+        lock (_lock)
+        {
+            return _nextFetch ??= FetchAfterAsync(_pause);
+        }
+    }
+
+    private static bool IsSameKey(SecurityKey first, SecurityKey second) =>
+        first.KeyId == second.KeyId
+        && first.GetType() == second.GetType()
+        && first.ComputeJwkThumbprint().AsSpan().SequenceEqual(second.ComputeJwkThumbprint());
+
+    private async Task<bool> FetchAfterAsync(Task pause)
+    {
+        // Yielding lets RefreshAsync store this task and release the lock first.
+        await pause.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            _pause = _nextFetch!.ContinueWith(_ => Task.Delay(MinFetchInterval, clock), TaskScheduler.Default).Unwrap();
+            _nextFetch = null;
+        }
+
+        try
+        {
+            var published = (await fetch()).Where(key => key is AsymmetricSecurityKey && key.CanComputeJwkThumbprint());
+            _keys = [.. published.Select(key => Array.Find(_keys, known => IsSameKey(known, key)) ?? key)];
+            _lastFailure = null;
+            return true;
+        }
+#pragma warning disable CA1031 // Whatever an issuer sends, its known keys must keep working.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            var reason = failure.GetBaseException().Message;
+            if (reason != _lastFailure)
+            {
+                LogFetchFailed(log, issuer, reason);
+            }
+
+            _lastFailure = reason;
+            return false;
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 34,
+        Level = LogLevel.Warning,
+        Message = "Failed to fetch the keys of the issuer {Issuer}. Known keys keep working. If the issuer needs a "
+            + "private CA or a token, set access:issuerCa or access:issuerTokenFile. {Reason}"
+    )]
+    private static partial void LogFetchFailed(ILogger log, string issuer, string reason);
+}

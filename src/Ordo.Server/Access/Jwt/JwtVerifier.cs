@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Verifies the JSON Web Tokens (RFC 7519) of the issuers that users are bound to.</summary>
+/// <remarks>A token only selects one of those issuers. The member never fetches an address from a token.</remarks>
+internal sealed class JwtVerifier(
+    Func<IReadOnlyList<AccessUser>> getUsers,
+    Func<string, Task<ICollection<SecurityKey>>> fetchKeys,
+    TimeProvider clock,
+    ILogger log
+) : BackgroundService
+{
+    /// <summary>How long a member can still accept a key that its issuer has removed.</summary>
+    public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The cache starts over at this size. A token has at most 16 KiB.</summary>
+    private const int MaxCachedTokens = 1024;
+
+    /// <summary>How far an issuer's clock may be ahead. It does not extend the lifetime of a token.</summary>
+    private static readonly TimeSpan MaxClockLead = TimeSpan.FromMinutes(1);
+
+    private static readonly string[] Algorithms =
+    [
+        "RS256",
+        "RS384",
+        "RS512",
+        "PS256",
+        "PS384",
+        "PS512",
+        "ES256",
+        "ES384",
+        "ES512",
+    ];
+
+    private readonly JsonWebTokenHandler _handler = new();
+    private readonly ConcurrentDictionary<string, IssuerKeys> _issuers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, VerifiedJwt> _verified = new(StringComparer.Ordinal);
+
+    public static OperationError UnknownIssuerError { get; } =
+        VerifiedJwt.Reject("No user is bound to the token's issuer. An admin can bind one with 'ordo user bind'.");
+
+    private IEnumerable<string> BoundIssuers =>
+        getUsers().SelectMany(user => user.Identities, (_, identity) => identity.Binding.Issuer);
+
+    /// <summary>A signed token has three parts, and the first encodes a JSON object.</summary>
+    public static bool LooksLikeJwt(string token) => token is ['e', 'y' or 'w', ..] && token.AsSpan().Count('.') == 2;
+
+    /// <summary>Returns a token that has been verified before and is still valid, or null.</summary>
+    public VerifiedJwt? FindVerified(string token) =>
+        _verified.TryGetValue(token, out var verified) && verified.IsValid ? verified : null;
+
+    /// <param name="timeout">How long to wait for the issuer's keys.</param>
+    public async Task<OperationResult<VerifiedJwt>> VerifyAsync(string text, TimeSpan timeout)
+    {
+        JsonWebToken token;
+        try
+        {
+            token = new JsonWebToken(text);
+        }
+#pragma warning disable CA1031 // The parser throws many types of exceptions for malformed claims.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return VerifiedJwt.Reject("The token is neither the token of a user nor a well-formed JWT.");
+        }
+
+        if (CheckClaims(token) is { } error)
+        {
+            return error;
+        }
+
+        var issuer = GetIssuer(token.Issuer);
+        if (!Array.Exists(issuer.Keys, key => token.Kid.Length == 0 || key.KeyId == token.Kid))
+        {
+            var refresh = issuer.RefreshAsync();
+            await ((Task)refresh.WaitAsync(timeout, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!refresh.IsCompleted || !await refresh)
+            {
+                return OperationError.Unavailable(
+                    "This member does not know the token's key, and cannot fetch the keys of its issuer. Retry, or see "
+                        + "the member's log."
+                );
+            }
+        }
+
+        var result = await _handler.ValidateTokenAsync(token, CreateParameters(token, issuer));
+        if (!result.IsValid)
+        {
+            return VerifiedJwt.Reject("The token is not signed with a current key of its issuer. Get a new token.");
+        }
+
+        var verified = new VerifiedJwt(token, issuer, token.SigningKey, clock);
+        if (verified.Identify(getUsers()) is not null)
+        {
+            if (_verified.Count >= MaxCachedTokens)
+            {
+                _verified.Clear();
+            }
+
+            _verified[text] = verified;
+        }
+
+        return verified;
+    }
+
+    /// <summary>Notices removed keys, and learns those of issuers that no client of this member has used yet.</summary>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(RefreshInterval, clock);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            foreach (var issuer in BoundIssuers.Distinct())
+            {
+                _ = GetIssuer(issuer).RefreshAsync();
+            }
+        }
+    }
+
+    private static TokenValidationParameters CreateParameters(JsonWebToken token, IssuerKeys issuer) =>
+        new()
+        {
+            ValidIssuer = token.Issuer,
+            ValidAlgorithms = Algorithms,
+            IssuerSigningKeys = issuer.Keys,
+            TryAllIssuerSigningKeys = token.Kid.Length == 0,
+#pragma warning disable CA5404 // VerifiedJwt checks both on every use, because a stream outlasts this validation.
+            ValidateAudience = false,
+            ValidateLifetime = false,
+#pragma warning restore CA5404
+        };
+
+    /// <summary>Rejects what needs no key, so that such a token causes no request to an issuer.</summary>
+    private OperationError? CheckClaims(JsonWebToken token)
+    {
+        if (!Algorithms.Contains(token.Alg))
+        {
+            return VerifiedJwt.Reject("The token must be signed with RSA or ECDSA, such as RS256 or ES256.");
+        }
+
+        if (!IdentityBinding.IsValidField(token.Subject) || !token.TryGetPayloadValue("exp", out long _))
+        {
+            return VerifiedJwt.Reject("The token needs the claim 'exp', and a 'sub' of 1 to 255 printable characters.");
+        }
+
+        var now = clock.GetUtcNow().UtcDateTime;
+        if (token.ValidTo <= now)
+        {
+            return VerifiedJwt.ExpiredError;
+        }
+
+        if (token.ValidFrom > now + MaxClockLead)
+        {
+            return VerifiedJwt.Reject("The token is not valid yet. Check the clocks of the issuer and the members.");
+        }
+
+        return BoundIssuers.Contains(token.Issuer) ? null : UnknownIssuerError;
+    }
+
+    private IssuerKeys GetIssuer(string issuer) =>
+        _issuers.GetOrAdd(issuer, url => new IssuerKeys(url, () => fetchKeys(url), clock, log));
+}

@@ -1,0 +1,249 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Tests.Hosting;
+using V1 = Ordo.Protocol.V1;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>Tests signing in with JSON Web Tokens. The subject ada is bound to the cluster admin root.</summary>
+[Kind(TestKind.RealTime)]
+public sealed class JwtTests : IAsyncLifetime
+{
+    private const string AdminToken = "token-of-root";
+
+    private readonly TestCluster _cluster = new(1);
+    private TestApiClient _api = null!;
+    private TestIssuer _issuer = null!;
+    private OrdoClient _admin = null!;
+
+    private UserIdentity Ada =>
+        new()
+        {
+            Issuer = _issuer.Url,
+            Audience = "ordo",
+            Subject = "ada",
+        };
+
+    public async ValueTask InitializeAsync()
+    {
+        await _cluster.StartMemberAsync(1);
+        _api = _cluster.CreateApiClient(1);
+        _issuer = await TestIssuer.StartAsync(_cluster.Clock);
+        await TestUsers.CreateUserAndGetAuthHeaderAsync(_api, "root", "admin");
+        _admin = _cluster.CreateClient(1, AdminToken, useSessions: false);
+        await _admin.Admin.UpdateUserAsync("root", new UserUpdate { Bind = Ada });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _admin.DisposeAsync();
+        await _cluster.DisposeAsync();
+        await _issuer.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Token_acts_as_its_user_until_it_is_unbound_and_the_audit_log_names_its_subject()
+    {
+        var token = _issuer.Sign(claims => claims["aud"] = new JsonArray("other", "ordo"));
+
+        await _api.PutAsync("/v1/sequences/ids", "{}", ToHeader(token));
+
+        var audit = await _api.SendAsync("GET", "/v1/audit?name=ids", headers: ToHeader(token));
+        var record = Assert.Single(audit.BodyJson["records"]!.AsArray())!;
+        Assert.Equal(("root", "ada"), ((string?)record["user"], (string?)record["subject"]));
+        Assert.Equal([Ada], (await _admin.Admin.GetUserAsync("root"))!.Identities);
+        await _admin.Admin.UpdateUserAsync("root", new UserUpdate { Unbind = Ada });
+        await AssertRejectedAsync(token, "matches no user");
+    }
+
+    [Fact]
+    public async Task Forged_and_unsuitable_tokens_are_rejected()
+    {
+        var publicKey = new SymmetricSecurityKey(_issuer.Key.ECDsa.ExportSubjectPublicKeyInfo())
+        {
+            KeyId = _issuer.Key.KeyId,
+        };
+        var foreignKey = TestIssuer.CreateKey();
+        foreignKey.KeyId = _issuer.Key.KeyId;
+        var valid = _issuer.Sign();
+        var now = _cluster.Clock.GetUtcNow().ToUnixTimeSeconds();
+        await AssertAcceptedAsync(valid);
+
+        await AssertRejectedAsync(new JsonWebTokenHandler().CreateToken(_issuer.CreateClaims().ToJsonString()), "RSA");
+        await AssertRejectedAsync(valid[..(valid.LastIndexOf('.') + 1)], "not signed");
+        await AssertRejectedAsync(_issuer.Sign(credentials: new(publicKey, "HS256")), "RSA");
+        await AssertRejectedAsync(_issuer.Sign(credentials: new(foreignKey, "ES256")), "not signed");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["aud"] = "ordo/"), "matches no user");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["sub"] = "Ada"), "matches no user");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["sub"] = "ada\n"), "'sub'");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["iss"] = $"{_issuer.Url}/"), "issuer");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims.Remove("exp")), "'exp'");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["nbf"] = now + 600), "not valid yet");
+        await AssertRejectedAsync(_issuer.Sign(lifetimeSeconds: -1), "expired");
+        await AssertRejectedAsync("eyJ.not.json", "well-formed");
+    }
+
+    [Fact]
+    public async Task Same_subject_of_another_issuer_is_rejected_and_an_unbound_issuer_is_never_contacted()
+    {
+        await using var other = await TestIssuer.StartAsync(_cluster.Clock);
+
+        await AssertRejectedAsync(other.Sign(), "issuer");
+        Assert.Equal(0, other.RequestCount);
+
+        var grace = Ada with { Issuer = other.Url, Subject = "grace" };
+        await _admin.Admin.UpdateUserAsync("root", new UserUpdate { Bind = grace });
+        await AssertRejectedAsync(other.Sign(), "matches no user");
+        await AssertRejectedAsync(other.Sign(claims => claims["iss"] = _issuer.Url), "not signed");
+    }
+
+    [Fact]
+    public async Task Group_has_the_permissions_of_its_user_and_a_token_of_two_users_is_rejected()
+    {
+        await _admin.Admin.CreateUserAsync("staff", new UserOptions { Permissions = new() { Read = [""] } });
+        await _admin.Admin.UpdateUserAsync(
+            "staff",
+            new UserUpdate { Bind = Ada with { Subject = null, Group = "staff" } }
+        );
+        var grace = _issuer.Sign(claims => (claims["sub"], claims["groups"]) = ("grace", new JsonArray("a", "staff")));
+
+        await AssertAcceptedAsync(grace);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await _api.PostAsync("/v1/sequences/ids/next", ToHeader(grace))).Status
+        );
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["groups"] = new JsonArray("staff")), "several users");
+    }
+
+    [Fact]
+    public async Task First_token_of_a_new_key_is_accepted_and_the_removed_key_is_rejected()
+    {
+        var old = _issuer.Sign();
+        await AssertAcceptedAsync(old);
+
+        _issuer.Key = TestIssuer.CreateKey();
+
+        await AssertAcceptedAsync(_issuer.Sign());
+        await AssertRejectedAsync(old, "not signed");
+    }
+
+    [Fact]
+    public async Task Removed_key_is_noticed_without_a_token_of_a_new_key()
+    {
+        var old = _issuer.Sign();
+        await AssertAcceptedAsync(old);
+
+        _issuer.Key = TestIssuer.CreateKey();
+        _cluster.Clock.Advance(JwtVerifier.RefreshInterval);
+
+        await Eventually.TrueAsync("the token is rejected", async () =>
+            (await SendAsync(old)).Status == HttpStatusCode.Unauthorized
+        );
+    }
+
+    [Fact]
+    public async Task Known_keys_and_static_tokens_work_while_the_issuer_is_down()
+    {
+        await AssertAcceptedAsync(_issuer.Sign());
+        _issuer.IsDown = true;
+
+        var unknown = await SendAsync(_issuer.Sign(credentials: new(TestIssuer.CreateKey(), "ES256")));
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, unknown.Status);
+        await AssertAcceptedAsync(_issuer.Sign(claims => claims["jti"] = "new"));
+        await AssertAcceptedAsync(AdminToken);
+    }
+
+    [Fact]
+    public async Task Forged_tokens_cause_one_fetch_in_each_interval()
+    {
+        var start = _cluster.Clock.Elapsed;
+        var forged = Enumerable
+            .Range(0, 40)
+            .Select(_ => _issuer.Sign(credentials: new(TestIssuer.CreateKey(), "ES256")));
+
+        var responses = await _cluster.Clock.RunUntilAsync(
+            Task.WhenAll(forged.Select(token => _api.SendAsync("GET", "/v1/current-user", headers: ToHeader(token))))
+        );
+
+        Assert.DoesNotContain(responses, response => response.Status == HttpStatusCode.OK);
+        var allowedFetches = 1 + (int)((_cluster.Clock.Elapsed - start) / IssuerKeys.MinFetchInterval);
+        Assert.InRange(_issuer.RequestCount, 1, 2 * allowedFetches);
+    }
+
+    [Fact]
+    public async Task Idle_streams_close_when_their_token_expires()
+    {
+        await _admin.GetTopic("news").PublishAsync("hello"u8.ToArray());
+        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
+        var headers = new Metadata { { "authorization", $"Bearer {_issuer.Sign(lifetimeSeconds: 30)}" } };
+        using var watch = new V1.TopicService.TopicServiceClient(channel).WatchTopic(new() { Name = "news" }, headers);
+        using var requests = new V1.SessionService.SessionServiceClient(channel).Execute(headers);
+        await requests.RequestStream.WriteAsync(
+            new() { Items = { new V1.RequestItem { Next = new() { Name = "ids" } } } }
+        );
+        Assert.True(await watch.ResponseStream.MoveNext() && await requests.ResponseStream.MoveNext());
+
+        _cluster.Clock.Advance(TimeSpan.FromSeconds(30));
+
+        Task[] streams =
+        [
+            watch.ResponseStream.ReadAllAsync().CountAsync().AsTask(),
+            requests.ResponseStream.MoveNext(),
+        ];
+        foreach (var stream in streams)
+        {
+            var failure = await Assert.ThrowsAsync<RpcException>(() => _cluster.Clock.RunUntilAsync(stream));
+            Assert.Equal(StatusCode.Unauthenticated, failure.StatusCode);
+        }
+    }
+
+    [Theory]
+    [InlineData("http://example.com")]
+    [InlineData("file:///etc/passwd")]
+    [InlineData("https://example.com/?tenant=1")]
+    public async Task Issuer_must_be_an_https_URL(string issuer)
+    {
+        var update = new UserUpdate { Bind = Ada with { Issuer = issuer } };
+
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            _admin.Admin.UpdateUserAsync("root", update)
+        );
+
+        Assert.Equal(OrdoErrorCode.Invalid, rejection.ErrorCode);
+    }
+
+    private static (string, string) ToHeader(string token) => ("Authorization", $"Bearer {token}");
+
+    /// <summary>The clock stops at the end of the pause between fetches, so a slow fetch cannot time out.</summary>
+    private async Task<TestHttpResponse> SendAsync(string token)
+    {
+        var response = _api.SendAsync("GET", "/v1/current-user", headers: ToHeader(token));
+        var limit = _cluster.Clock.Elapsed + IssuerKeys.MinFetchInterval + TimeSpan.FromSeconds(1);
+        await _cluster.Clock.AdvanceUntilAsync(
+            "the pause is over",
+            () => Task.FromResult(response.IsCompleted || _cluster.Clock.Elapsed >= limit),
+            TestClockExtensions.ShortStep
+        );
+        return await response.WaitAsync(Eventually.DefaultTimeout);
+    }
+
+    private async Task AssertAcceptedAsync(string token)
+    {
+        var response = await SendAsync(token);
+        Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
+    }
+
+    private async Task AssertRejectedAsync(string token, string reason)
+    {
+        var response = await SendAsync(token);
+        Assert.Equal(HttpStatusCode.Unauthorized, response.Status);
+        Assert.Contains(reason, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
+    }
+}
