@@ -17,6 +17,7 @@ class BaseClient:
         connection_string: str,
         *,
         token: str | Callable[[], str] | None = None,
+        token_file: FilePath | None = None,
         ca_certificate: FilePath | None = None,
         certificate: FilePath | None = None,
         certificate_key: FilePath | None = None,
@@ -31,6 +32,8 @@ class BaseClient:
             connection_string: "HOST:PORT,HOST:PORT" or "Endpoints=https://HOST:PORT;Token=TOKEN". The client discovers
                 the other members. All use TLS if one endpoint does, or if you pass a certificate.
             token: The bearer token, or a function that returns the current one without blocking, in any thread.
+            token_file: A file with the bearer token, instead of `token`. The client reads it for each attempt, and
+                keeps the last token while the file is missing or empty.
             ca_certificate: A PEM file with the CAs that verify the members, instead of the system's trust store.
             certificate: A PEM file with a certificate that authenticates the client.
             certificate_key: An unencrypted PEM file with the private key of that certificate.
@@ -40,7 +43,9 @@ class BaseClient:
             stall_timeout: The seconds after which the client leaves a member that does not respond, from 0.1 to 600.
         """
         tls_files = (ca_certificate, certificate, certificate_key)
-        self._settings = Settings(connection_string, token, tls_files, allow_insecure_token, timeout, stall_timeout)
+        self._settings = Settings(
+            connection_string, token, token_file, tls_files, allow_insecure_token, timeout, stall_timeout
+        )
         self._state = self._create_state(check.uuid.optional("cluster_id", cluster_id))
 
     @property

@@ -23,6 +23,8 @@ POLL_WAIT = 2
 MIN_ATTEMPT_TIME = 0.005
 INITIAL_DELAY = 0.01
 MAX_DELAY = 0.25
+MAX_TOKEN_RETRIES = 3
+"""A function can return a new token each time. If all are invalid, the caller must get the rejection."""
 
 logger = logging.getLogger("ordo_client")
 
@@ -92,7 +94,7 @@ class Invoker:
     ) -> Json:
         """Tries the members in turn, until there is a result or the deadline passes."""
         token = self.settings.get_token()
-        credentials = {"Authorization": f"Bearer {token}"} if token else {}
+        token_retries = 0
         attempts = Attempts(retry)
 
         def get_timeout() -> float:
@@ -101,6 +103,7 @@ class Invoker:
         for delay in _delays_until(deadline):
             request.before_attempt()
             address = self.members.addresses[0]
+            credentials = {"Authorization": f"Bearer {token}"} if token else {}
             was_sent = False
             try:
                 problem = await self.members.probe(address, credentials, get_timeout())
@@ -110,11 +113,18 @@ class Invoker:
                 attempt = dataclasses.replace(request, body=request.body | get_session_fields())
                 return await self.members.send(address, attempt, credentials, get_timeout())
             except AttemptError as failure:
+                # The attempt had no effect, and the member works. A token can expire during a long poll.
+                if failure.code == "unauthenticated" and token_retries < MAX_TOKEN_RETRIES:
+                    rejected_token, token = token, self._refresh_token(token)
+                    if token != rejected_token:
+                        token_retries += 1
+                        continue
                 if error := attempts.record(address, failure, was_sent, self.members.addresses):
                     raise error from None
                 if failure.code != "response-quota-exceeded":
                     self.members.fail_over(address)
             await self.runtime.sleep(delay)
+            token = self._refresh_token(token)
         raise attempts.to_timeout_error()
 
     def check_usable(self) -> None:
@@ -134,6 +144,12 @@ class Invoker:
                 await self.clean_up(Request("DELETE", f"sessions/{session.id}"))
         finally:
             await self.runtime.close()
+
+    def _refresh_token(self, previous: str | None) -> str | None:
+        try:
+            return self.settings.get_token()
+        except ValueError:
+            return previous  # This error would tell the caller that nothing was sent.
 
     async def _send_in_session(self, request: Request, deadline: float) -> Json:
         # The nonce distinguishes a retry from the request of a copy of this process, which has the same session and

@@ -3,8 +3,10 @@
 No error quotes a part of the connection string. After a typing mistake, any part can contain the token.
 """
 
+import contextlib
 import ipaddress
 import os
+import pathlib
 import re
 import ssl
 from collections.abc import Callable
@@ -29,6 +31,7 @@ class Settings:
         self,
         connection_string: str,
         token: str | Callable[[], str] | None,
+        token_file: FilePath | None,
         tls_files: tuple[FilePath | None, FilePath | None, FilePath | None],
         allow_insecure_token: bool,
         timeout: float,
@@ -42,6 +45,10 @@ class Settings:
         if token is not None and embedded_token is not None:
             raise ValueError("Invalid token, because connection_string has one too. Remove one of them.")
         self._token = embedded_token or token
+        if token_file is not None:
+            if self._token is not None:
+                raise ValueError("Invalid token_file, because a token is set too. Remove one of them.")
+            self._token = TokenFile(token_file).get_token
         if not callable(self._token):
             self.get_token()
 
@@ -86,6 +93,34 @@ class Settings:
                 "Put https:// before the address, or pass allow_insecure_token=True."
             )
         return address
+
+
+class TokenFile:
+    """A token that another process replaces. No error quotes the path, which can be a token after a mistake."""
+
+    def __init__(self, path: FilePath) -> None:
+        if not isinstance(path, (str, os.PathLike)):
+            check.fail(TypeError, "token_file", path, "a path")
+        # Symbolic links stay unresolved, because Kubernetes replaces a token by changing one.
+        self._path = pathlib.Path(path).absolute()
+        self._token = self._read()
+
+    def get_token(self) -> str:
+        # The file can be missing or empty while it is being replaced.
+        with contextlib.suppress(ValueError):
+            self._token = self._read()
+        return self._token
+
+    def _read(self) -> str:
+        try:
+            token = self._path.read_text("ascii", errors="replace").strip()
+        except OSError as error:
+            if error.errno is None:
+                raise  # It comes from a signal handler.
+            raise ValueError(f"Invalid token_file ({error.strerror}). Use the path of a readable file.") from None
+        if not TOKEN.fullmatch(token):
+            raise ValueError("Invalid token_file. Use a file with one line of ASCII characters.")
+        return token
 
 
 def parse_address(endpoint: str) -> str | None:

@@ -57,9 +57,12 @@ class FakeMemberHandler(http.server.BaseHTTPRequestHandler):
     def respond(self) -> None:
         self.body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
         self.server.on_request(self)
-        response = self.server.cluster if "/cluster" in self.path else {"id": 1, "first": 1, "token": 1}
+        response = self.server.cluster if "/cluster" in self.path else self.server.result
+        status = b"200 OK"
+        if self.headers["Authorization"] in self.server.revoked:
+            status, response = b"401 Unauthorized", {"kind": "rejected", "code": "unauthenticated", "detail": ""}
         data = json.dumps(response).encode()
-        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(data), data))
+        self.wfile.write(b"HTTP/1.1 %s\r\nContent-Length: %d\r\n\r\n%s" % (status, len(data), data))
 
     do_GET = do_POST = do_DELETE = respond
 
@@ -79,6 +82,9 @@ class FakeMember(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.address = f"127.0.0.1:{self.server_port}"
         self.cluster: Any = {"id": str(uuid.uuid4()), "members": [], "backend": {"healthy": True}}
+        self.result: Any = {"id": 1, "first": 1, "token": 1}
+        self.revoked: set[str] = set()
+        """The values of the Authorization header that it rejects."""
         self.on_request: Callable[[FakeMemberHandler], object] = lambda request: None
         threading.Thread(target=self.serve_forever, args=[0.01]).start()
         test.addCleanup(self.server_close)
@@ -129,6 +135,11 @@ class ArgumentTests(unittest.TestCase):
             ("consumer", lambda: client.consume("a", "")),
             ("ttl", lambda: client.lock("a", ttl=float("nan")).__enter__()),
             ("token", lambda: OrdoClient(URL, token="secret\nsecret")),
+            ("token_file", lambda: OrdoClient(URL, token_file="secret")),
+            ("token_file", lambda: OrdoClient(URL, token_file=os.devnull)),
+            ("token_file", lambda: OrdoClient(URL, token_file=__file__)),
+            ("token_file, because", lambda: OrdoClient(URL, token="secret", token_file="a")),
+            ("token_file, because", lambda: OrdoClient(f"{URL};Token=secret", token_file="a")),
             ("ca_certificate", lambda: OrdoClient(URL, ca_certificate=__file__)),
             ("connection_string", lambda: OrdoClient(f"{URL},Token=secret")),
         ]
@@ -328,6 +339,73 @@ class FakeMemberTests(unittest.TestCase):
             atexit.register(lambda: print(client.next_id("a")))
         """
         self.assertEqual("1", self.run_script(script, self.member.address))
+
+
+class TokenTests(unittest.TestCase):
+    def setUp(self) -> None:
+        self.member = FakeMember(self)
+        self.file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        self.replace_token("a")
+        self.client = self.connect(token_file=self.file)
+
+    def connect(self, **options: Any) -> OrdoClient:
+        return self.enterContext(OrdoClient(self.member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT, **options))
+
+    def replace_token(self, token: str) -> None:
+        """Swaps a symbolic link, as Kubernetes does."""
+        self.file.with_name(token).write_text(f" {token}\n")
+        self.file.with_name("link").symlink_to(token)
+        self.file.with_name("link").replace(self.file)
+
+    def revoke(self, request: FakeMemberHandler) -> None:
+        self.member.revoked.add(request.headers["Authorization"])
+
+    def test_file_is_read_again_and_its_last_token_is_kept(self) -> None:
+        headers = []
+        self.member.on_request = lambda request: headers.append(request.headers["Authorization"])
+        changes: list[Any] = [lambda: self.replace_token("b"), lambda: self.file.write_text(""), self.file.unlink]
+        for change in changes:
+            change()
+            self.client.next_id("a")
+        self.assertEqual({"Bearer b"}, set(headers))
+
+    def test_token_of_a_file_needs_tls_except_on_loopback(self) -> None:
+        self.assertRaisesRegex(ValueError, "without TLS", OrdoClient, "ordo1:7410", token_file=self.file)
+
+    def test_write_is_retried_in_its_session_with_a_new_token(self) -> None:
+        def rotate(request: FakeMemberHandler) -> None:
+            if "/next" in request.path:
+                sessions.append(request.body["session"])
+                if len(sessions) == 1:
+                    self.replace_token("b")
+                    self.revoke(request)
+
+        sessions: list[object] = []
+        self.member.on_request = rotate
+        self.assertEqual(1, self.client.next_id("a"))
+        self.assertEqual([sessions[0]] * 2, sessions)
+
+    def test_waiter_keeps_its_lease_if_the_token_expires_during_a_long_poll(self) -> None:
+        def rotate(request: FakeMemberHandler) -> None:
+            paths.append(request.path.partition("?")[0])
+            if "/grant" in request.path and not self.member.revoked:
+                self.replace_token("b")
+                self.revoke(request)
+                self.member.result = {"token": 7}
+
+        paths: list[str] = []
+        self.member.result = {"id": 1}
+        self.member.on_request = rotate
+        with self.client.lock("a", ttl=3600) as held:
+            self.assertEqual(7, held.fence.token)
+        self.assertEqual(1, paths.count("/v1/leases"))
+
+    def test_rejection_is_reported_if_no_token_works(self) -> None:
+        self.member.on_request = on_request = mock.Mock(side_effect=self.revoke)
+        for client, attempts in [(self.client, 1), (self.connect(token=unique_name), 4)]:
+            on_request.reset_mock()
+            self.assertRaisesRegex(OrdoRejectedError, "unauthenticated", client.next_id, "a")
+            self.assertEqual(attempts, on_request.call_count)
 
 
 class ClientTests(unittest.TestCase):

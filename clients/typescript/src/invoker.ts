@@ -12,6 +12,8 @@ export const pollWaitMs = 2000;
 const minAttemptMs = 5;
 const initialDelayMs = 10;
 const maxDelayMs = 250;
+/** A function can return a new token each time. If all are invalid, the caller must get the rejection. */
+const maxTokenRetries = 3;
 
 /** Retries requests on all members. Deadlines are values of `performance.now()`. */
 export class Invoker {
@@ -64,8 +66,8 @@ export class Invoker {
 
   /** Tries the members in turn, until there is a result or the deadline passes. */
   async send<T>(request: Request, deadline: number, retry: Retry = 'harmless', getSession?: () => object): Promise<T> {
-    const token = this.settings.getToken();
-    const credentials: Headers = token ? { Authorization: `Bearer ${token}` } : {};
+    let token = this.settings.getToken();
+    let tokenRetries = 0;
     const attempts = new Attempts(retry);
     const getTimeout = () =>
       Math.max(minAttemptMs, Math.min(this.settings.stallTimeoutMs, deadline - performance.now()));
@@ -73,6 +75,7 @@ export class Invoker {
     for (const delayMs of delaysUntil(deadline)) {
       request.beforeAttempt?.();
       const address = this.members.addresses[0]!;
+      const credentials: Headers = token ? { Authorization: `Bearer ${token}` } : {};
       let wasSent = false;
       try {
         const problem = await this.members.probe(address, credentials, getTimeout(), request.signal);
@@ -82,6 +85,16 @@ export class Invoker {
         return await this.members.send<T>(address, { session: getSession?.(), ...request }, credentials, getTimeout());
       } catch (failure) {
         if (!(failure instanceof AttemptError)) throw failure;
+        // The attempt had no effect, and the member works. A token can expire during a long poll.
+        if (failure.code === 'unauthenticated' && tokenRetries < maxTokenRetries) {
+          const rejectedToken = token;
+          token = this.refreshToken(token);
+          if (token !== rejectedToken) {
+            tokenRetries++;
+            attempts.throwIfAborted(request.signal);
+            continue;
+          }
+        }
         const error = attempts.record(address, failure, wasSent, this.members.addresses);
         if (error) throw error;
         attempts.throwIfAborted(request.signal);
@@ -89,6 +102,7 @@ export class Invoker {
       }
       await sleep(delayMs, request.signal);
       attempts.throwIfAborted(request.signal);
+      token = this.refreshToken(token);
     }
     throw attempts.toTimeoutError();
   }
@@ -107,6 +121,15 @@ export class Invoker {
 
   private checkOpen(): void {
     if (this.isClosed) throw new Error('The Ordo client is closed. Create a new one.');
+  }
+
+  private refreshToken(previous: string | undefined): string | undefined {
+    try {
+      return this.settings.getToken();
+    } catch {
+      // The error of a token function would hide whether an earlier attempt has taken effect.
+      return previous;
+    }
   }
 
   private async sendInSession<T>(request: Request, deadline: number): Promise<T> {

@@ -1,6 +1,7 @@
 // No error quotes the connection string or a path. After a mistake, they can contain the token or a private key.
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import * as check from './arguments.js';
 import type { ClientOptions } from './types.js';
@@ -8,6 +9,7 @@ import type { ClientOptions } from './types.js';
 const endpointPattern = /^(?:https?:\/\/)?([\w.-]+|\[[0-9a-f:.]+\]):(\d{1,5})\/?$/i;
 // Other names do not count, because they can resolve to another machine at any time.
 const loopbackPattern = /^(localhost|127(\.\d+){3}|\[::1\]):/;
+const tokenPattern = /^[ -~]+$/;
 const syntaxAdvice = "Use 'HOST:PORT,HOST:PORT' or 'Endpoints=https://HOST:PORT,https://HOST:PORT;Token=TOKEN'.";
 
 /** Parses the connection string, and decides whether the client uses TLS and who may receive its token. */
@@ -25,6 +27,7 @@ export class Settings {
     const checkedOnUse = () => {};
     check.options(options, {
       token: checkedOnUse,
+      tokenFile: checkedOnUse,
       caCertificate: checkedOnUse,
       certificate: checkedOnUse,
       certificateKey: checkedOnUse,
@@ -43,6 +46,12 @@ export class Settings {
       throw new RangeError('Invalid token, because connectionString has one too. Remove one of them.');
     }
     this.#token = token ?? options.token;
+    if (options.tokenFile !== undefined) {
+      if (this.#token !== undefined) {
+        throw new RangeError('Invalid tokenFile, because a token is set too. Remove one of them.');
+      }
+      this.#token = followTokenFile(options.tokenFile);
+    }
     if (typeof this.#token !== 'function') this.getToken();
 
     const hasCertificate = (options.caCertificate ?? options.certificate ?? options.certificateKey) !== undefined;
@@ -55,7 +64,7 @@ export class Settings {
   getToken(): string | undefined {
     if (this.#token === undefined) return undefined;
     const token = typeof this.#token === 'function' ? this.#token() : this.#token;
-    if (typeof token !== 'string' || !/^[ -~]+$/.test(token.trim())) {
+    if (typeof token !== 'string' || !tokenPattern.test(token.trim())) {
       throw new TypeError(
         'Invalid token. Use one line of ASCII characters, or a synchronous function that returns one.',
       );
@@ -113,6 +122,35 @@ function split(text: string, separator: string): string[] {
     .split(separator)
     .map((part) => part.trim())
     .filter((part) => part !== '');
+}
+
+/** Returns a function that provides the current token of the file. */
+function followTokenFile(path: unknown): () => string {
+  if (typeof path !== 'string') throw new TypeError(`Invalid tokenFile of type ${typeof path}. Use a path.`);
+  // Symbolic links stay unresolved, because Kubernetes replaces a token by changing one.
+  const absolutePath = resolve(path);
+  let token = readTokenFile(absolutePath);
+  return () => {
+    try {
+      token = readTokenFile(absolutePath);
+    } catch {
+      // The file can be missing or empty while it is being replaced.
+    }
+    return token;
+  };
+}
+
+function readTokenFile(path: string): string {
+  let token: string;
+  try {
+    token = readFileSync(path, 'utf8').trim();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new RangeError(`Invalid tokenFile (${code}). Use the path of a readable file.`);
+  }
+  if (!tokenPattern.test(token))
+    throw new RangeError('Invalid tokenFile. Use a file with one line of ASCII characters.');
+  return token;
 }
 
 function loadCertificates({ caCertificate, certificate, certificateKey }: ClientOptions): SecureContext {

@@ -2,6 +2,11 @@
 export interface ClientOptions {
   /** The bearer token, or a function that returns the current one. */
   token?: string | (() => string);
+  /**
+   * The path of a file with the bearer token, instead of `token`. The client reads it for each attempt, and keeps the
+   * last token while the file is missing or empty.
+   */
+  tokenFile?: string;
   /** The path of a PEM file with the CAs that verify the members, instead of the CAs that Node.js trusts. */
   caCertificate?: string;
   /** The path of a PEM file with a certificate that authenticates the client. */

@@ -7,6 +7,7 @@ import fs from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createRequire, isBuiltin } from 'node:module';
 import type { AddressInfo, Socket } from 'node:net';
+import { devNull, tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
@@ -47,6 +48,20 @@ function reject(response: ServerResponse, code: string): void {
   response.writeHead(409).end(JSON.stringify({ kind: 'rejected', code, detail: '' }));
 }
 
+/** Returns a token file with the token `a`, and a function that swaps a symbolic link to it, as Kubernetes does. */
+function createTokenFile(context: TestContext) {
+  const folder = fs.mkdtempSync(`${tmpdir()}/ordo-`);
+  context.after(() => fs.rmSync(folder, { recursive: true }));
+  const tokenFile = `${folder}/token`;
+  const replaceToken = (token: string) => {
+    fs.writeFileSync(`${folder}/${token}`, ` ${token}\n`);
+    fs.symlinkSync(token, `${folder}/link`);
+    fs.renameSync(`${folder}/link`, tokenFile);
+  };
+  replaceToken('a');
+  return { tokenFile, replaceToken };
+}
+
 test('an error names the argument without reaching a member', async () => {
   const client: any = new OrdoClient('127.0.0.1:1');
   const calls: [string, () => unknown][] = [
@@ -68,6 +83,11 @@ test('an error names the argument without reaching a member', async () => {
     ['ttlMs', () => client.lock('a', { ttlMs: 10 })],
     ['callback', () => client.lock('a', {}, () => {})],
     ['token', () => new OrdoClient(url, { token: 'secret\nsecret' })],
+    ['tokenFile', () => new OrdoClient(url, { tokenFile: 'secret' })],
+    ['tokenFile', () => new OrdoClient(url, { tokenFile: devNull })],
+    ['tokenFile', () => new OrdoClient(url, { tokenFile: process.argv[1] })],
+    ['tokenFile, because', () => new OrdoClient(url, { token: 'secret', tokenFile: 'a' })],
+    ['tokenFile, because', () => new OrdoClient(`${url};Token=secret`, { tokenFile: 'a' })],
     ['caCertificate', () => new OrdoClient(url, { caCertificate: process.argv[1] })],
     ['connectionString', () => new OrdoClient(`${url},Token=secret`)],
   ];
@@ -320,6 +340,62 @@ test('an error of the token function passes through a release', async (context) 
   token.mock.mockImplementation(() => assert.fail('The vault is sealed.'));
   await assert.rejects(held.release(), { message: 'The vault is sealed.' });
   assert.equal(held.isHeld, false);
+});
+
+test('a token file is read again, and its last token is kept', async (context) => {
+  const { tokenFile, replaceToken } = createTokenFile(context);
+  const tokens = new Set<string | undefined>();
+  const address = await listen(context, ({ headers }, response) => {
+    tokens.add(headers.authorization);
+    response.end(JSON.stringify({ ...healthyCluster, first: '1' }));
+  });
+  await using client = new OrdoClient(address, { ...timeouts, tokenFile });
+  for (const change of [() => replaceToken('b'), () => fs.writeFileSync(tokenFile, ''), () => fs.rmSync(tokenFile)]) {
+    change();
+    await client.nextId('a');
+  }
+  assert.deepEqual([...tokens], ['Bearer b']);
+});
+
+test('the token of a file needs TLS except on loopback', (context) => {
+  const { tokenFile } = createTokenFile(context);
+  assert.throws(() => new OrdoClient('ordo1:7410', { tokenFile }), /without TLS/);
+});
+
+test('a write and a long poll are repeated unchanged with a new token', async (context) => {
+  const { tokenFile, replaceToken } = createTokenFile(context);
+  const requests: { url?: string; body: object }[] = [];
+  const revoked = new Set<string | undefined>();
+  const address = await listen(context, ({ url, body, headers }, response) => {
+    const isWatched = /next|grant/.test(url!);
+    if (isWatched && requests.push({ url, body }) % 2 === 1) {
+      revoked.add(headers.authorization);
+      replaceToken(randomUUID());
+    }
+    if (revoked.has(headers.authorization)) reject(response, 'unauthenticated');
+    else response.end(JSON.stringify(isWatched ? { first: '1', token: '7' } : healthyCluster));
+  });
+  await using client = new OrdoClient(address, { ...timeouts, tokenFile });
+
+  assert.equal(await client.nextId('a'), 1n);
+  await using held = await client.lock('a', { ttlMs: 3_600_000 });
+
+  assert.equal(held.fence.token, 7n);
+  assert.deepEqual(requests, [requests[0], requests[0], requests[2], requests[2]]);
+});
+
+test('a rejection is reported if no token works', async (context) => {
+  const listener = context.mock.fn<Listener>((_, response) => reject(response, 'unauthenticated'));
+  const address = await listen(context, listener);
+  for (const [token, attempts] of [
+    ['secret', 1],
+    [() => randomUUID(), 4],
+  ] as const) {
+    listener.mock.resetCalls();
+    await using client = new OrdoClient(address, { ...timeouts, token });
+    await assert.rejects(client.nextId('a'), { code: 'unauthenticated' });
+    assert.equal(listener.mock.callCount(), attempts);
+  }
 });
 
 test('an error keeps its meaning in another process', () => {
