@@ -5,6 +5,8 @@ image:
   repository: ordo
   # The default is the version of the chart.
   tag: ""
+  # A digest, such as sha256:HEX, pins the image. The tag is then only informative.
+  digest: ""
   pullSecrets: []
 
 # After the initialization, change this by one at a time, together with 'ordo cluster add' or 'ordo cluster remove'.
@@ -20,8 +22,13 @@ tls:
   extraHosts: []
 
 admin:
-  # A Secret whose key "token" has the first admin's token, of 20 characters or more. The default is NAME-admin.
+  # A Secret whose key "hash" has the hash of the first admin's token, as sha256:HEX. The default is NAME-admin.
   secretName: ""
+
+kubernetesIssuer:
+  # Lets the members fetch the keys that verify the service account tokens of this Kubernetes cluster. It mounts the
+  # pod's own token and the CA of Kubernetes, and sets access:issuerTokenFile and access:issuerCa.
+  enabled: false
 
 # Fails an installation whose Secrets are missing. Turn it off if another tool creates them later.
 checkSecrets: true
@@ -38,6 +45,10 @@ resources:
 
 # No two members run on nodes that have the same value of this label. "" lets them share a node, for tests.
 antiAffinityKey: kubernetes.io/hostname
+# A constraint without a labelSelector applies to the members of this release.
+topologySpreadConstraints: []
+# The priority class of the members.
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 podSecurityContext:
@@ -47,6 +58,36 @@ podSecurityContext:
   fsGroup: 1654
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
+
+# For all objects of the chart, except the members' volume claims. The labels also go on the pods.
+commonLabels: {}
+commonAnnotations: {}
+# For the pods of the members and of the backup job.
+podLabels: {}
+podAnnotations: {}
+
+# Further environment variables of the members, each with a name and a value or valueFrom.
+extraEnv: []
+
+serviceAccount:
+  # The pods use this account. By default, the chart creates the account NAME, and gives it no role.
+  existingName: ""
+  # For the account that the chart creates.
+  annotations: {}
+
+# The service to which clients connect. Add the name of a load balancer to the certificate, as with tls.extraHosts.
+service:
+  type: ClusterIP
+  annotations: {}
+  externalTrafficPolicy: ""
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+
+networkPolicy:
+  # Lets only the members reach the peer port. Outgoing connections are not restricted.
+  enabled: false
+  # Who may reach the client ports, as the "from" entries of a NetworkPolicy. Include Prometheus. Empty means everyone.
+  clients: []
 
 etcd:
   # With servers, such as https://etcd:2379, the log is stored in etcd. This cannot change after the initialization.

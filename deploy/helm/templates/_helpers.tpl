@@ -35,20 +35,34 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: member
 {{- end }}
 
-{{/* Arguments: the root, and the suffix of the object's name. */}}
+{{/* Arguments: the root, the suffix of the object's name, and optionally a map with its labels and annotations. */}}
 {{- define "ordo.metadata" -}}
-name: {{ include "ordo.name" (first .) }}{{ last . }}
-namespace: {{ (first .).Release.Namespace | quote }}
-labels:
-  {{- include "ordo.labels" (first .) | nindent 2 }}
+{{- $root := first . }}
+{{- $own := index (append . dict) 2 -}}
+name: {{ include "ordo.name" $root }}{{ index . 1 }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels: {{ merge (include "ordo.labels" $root | fromYaml) ($own.labels | default dict) $root.Values.commonLabels | toJson }}
+{{- with merge dict ($own.annotations | default dict) $root.Values.commonAnnotations }}
+annotations: {{ toJson . }}
+{{- end }}
 {{- end }}
 
-{{/* A command that runs the CLI as the admin. */}}
+{{/* Arguments: the root, the component, and the chart's own annotations. */}}
+{{- define "ordo.podMetadata" -}}
+{{- $values := (first .).Values }}
+{{- $labels := set (include "ordo.labels" (first .) | fromYaml) "app.kubernetes.io/component" (index . 1) -}}
+labels: {{ merge $labels $values.podLabels $values.commonLabels | toJson }}
+annotations: {{ merge (last .) $values.podAnnotations | toJson }}
+{{- end }}
+
+{{/* A command that runs the CLI as the admin. Arguments: the root, and the arguments of the CLI. */}}
 {{- define "ordo.cli" -}}
-kubectl -n {{ .Release.Namespace }} exec {{ include "ordo.name" . }}-1 -- ordo
+{{- $pod := print (include "ordo.name" (first .)) "-1" -}}
+kubectl -n {{ (first .).Release.Namespace }} exec -i {{ $pod }} -- ordo {{ last . }} --token-file /dev/stdin < admin.token
 {{- end }}
 
 {{- define "ordo.commonPodFields" -}}
+serviceAccountName: {{ .Values.serviceAccount.existingName | default (include "ordo.name" .) | quote }}
 automountServiceAccountToken: false
 {{- /* Service links would add ORDO_* variables, which Ordo reads as settings. */}}
 enableServiceLinks: false
@@ -64,7 +78,7 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "ordo.commonContainerFields" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
 resources: {{ toJson .Values.resources }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

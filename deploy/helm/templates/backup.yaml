@@ -1,11 +1,9 @@
-{{- if .Values.backup.enabled -}}
+{{- if .Values.backup.enabled }}
+{{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- include "ordo.metadata" (list . "-backups") | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  {{- include "ordo.metadata" (list . "-backups" (dict "annotations" $keep)) | nindent 2 }}
 spec:
   {{- include "ordo.claimSpec" .Values.backup.storage | nindent 2 }}
 ---
@@ -23,9 +21,7 @@ spec:
       backoffLimit: 1
       template:
         metadata:
-          labels:
-            {{- include "ordo.labels" . | nindent 12 }}
-            app.kubernetes.io/component: backup
+          {{- include "ordo.podMetadata" (list . "backup" dict) | nindent 10 }}
         spec:
           {{- include "ordo.commonPodFields" . | nindent 10 }}
           restartPolicy: Never

@@ -17,9 +17,13 @@
 
 {{- /* Without a connection to Kubernetes, as in 'helm template', this lookup returns nothing instead of a list. */}}
 {{- if and .Values.checkSecrets (lookup "v1" "Secret" .Release.Namespace "") }}
-  {{- $token := dict "root" . "keys" (list "token") "options" "--from-file=token=/dev/stdin" }}
-  {{- $admin := dict "name" (include "ordo.secretName" (list . "admin")) "before" "openssl rand -hex 20 | " }}
-  {{- include "ordo.requireSecret" (merge $admin $token) }}
+  {{- include "ordo.requireSecret" (dict
+    "root" .
+    "name" (include "ordo.secretName" (list . "admin"))
+    "keys" (list "hash")
+    "advice" "If you already have an admin token, first save it as admin.token. "
+    "before" "test -s admin.token || (umask 077; openssl rand -hex 20 > admin.token); "
+    "options" `--from-literal=hash=sha256:$(tr -d '\n' < admin.token | openssl sha256 -r | cut -c-64)`) }}
 
   {{- if not .Values.tls.certManager }}
     {{- $hosts := include "ordo.certificateHosts" . | replace " " "' '" }}
@@ -32,12 +36,14 @@
       "options" "--from-file=tls.crt=certs/member.pem,tls.key=certs/member.key,ca.crt=certs/ca.pem") }}
   {{- end }}
 
+  {{- $token := dict "root" . "keys" (list "token") "options" "--from-file=token=/dev/stdin" }}
   {{- range $section, $permission := dict "backup" "--backup" "monitoring" "--read ''" }}
     {{- if (get $.Values $section).enabled }}
+      {{- $createUser := include "ordo.cli" (list $ (printf "user create %s %s" $section $permission)) }}
       {{- include "ordo.requireSecret" (merge (dict
         "name" (include "ordo.secretName" (list $ $section))
         "advice" (printf "Enable %s only after the cluster is initialized. " $section)
-        "before" (printf "%s user create %s %s | tr -d '\\n' | " (include "ordo.cli" $) $section $permission)) $token) }}
+        "before" (print $createUser " | tr -d '\\n' | ")) $token) }}
     {{- end }}
   {{- end }}
 

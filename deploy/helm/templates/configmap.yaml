@@ -11,6 +11,9 @@ cluster:
       data: /data/member
     {{- end }}
 tls: { certificate: /secrets/tls/tls.crt, key: /secrets/tls/tls.key, ca: /secrets/tls/ca.crt }
+{{- if .Values.kubernetesIssuer.enabled }}
+access: { issuerCa: /secrets/kubernetes/ca.crt, issuerTokenFile: /secrets/kubernetes/token }
+{{- end }}
 {{- if .Values.etcd.servers }}
 backend: etcd
 etcd:

@@ -2,8 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  {{- include "ordo.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- include "ordo.metadata" (list . "" (pick .Values.monitoring "labels")) | nindent 2 }}
 spec:
   selector:
     matchLabels:
@@ -26,8 +25,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  {{- include "ordo.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- include "ordo.metadata" (list . "" (pick .Values.monitoring "labels")) | nindent 2 }}
 spec:
   {{- .Files.Get "alerts.yml" | fromYaml | toYaml | nindent 2 }}
 {{- end }}

@@ -2,8 +2,13 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "ordo.metadata" (list . "") | nindent 2 }}
+  {{- include "ordo.metadata" (list . "" (pick .Values.service "annotations")) | nindent 2 }}
 spec:
+  {{- range $field, $value := omit .Values.service "annotations" }}
+  {{- if $value }}
+  {{ $field }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
   selector:
     {{- include "ordo.memberLabels" . | nindent 4 }}
   ports:
@@ -16,8 +21,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "ordo.metadata" (list . "-members") | nindent 2 }}
-    app.kubernetes.io/component: member
+  {{- include "ordo.metadata" (list . "-members" (dict "labels" (include "ordo.memberLabels" . | fromYaml))) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,3 +1,7 @@
+{{- /* A running member learns about other members from its cluster, so a new list of members needs no restart. */}}
+{{- $generated := include "ordo.generatedSettings" . | fromYaml }}
+{{- $_ := unset $generated.cluster "members" }}
+{{- $checksum := list $generated .Values.settings | toJson | sha256sum }}
 {{- $adminSecret := include "ordo.secretName" (list . "admin") }}
 {{- $secretVolumes := dict "tls" (include "ordo.secretName" (list . "tls")) }}
 {{- with .Values.etcd.caSecretName }}{{ $_ := set $secretVolumes "etcd-ca" . }}{{ end }}
@@ -19,13 +23,20 @@ spec:
       {{- include "ordo.memberLabels" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "ordo.memberLabels" . | nindent 8 }}
-      annotations:
-        checksum/settings: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+      {{- include "ordo.podMetadata" (list . "member" (dict "checksum/settings" $checksum)) | nindent 6 }}
     spec:
       {{- include "ordo.commonPodFields" . | nindent 6 }}
       terminationGracePeriodSeconds: 10
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      {{- $members := dict "labelSelector" (dict "matchLabels" (include "ordo.memberLabels" $ | fromYaml)) }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ ternary . (merge dict . $members) (hasKey . "labelSelector") | toJson }}
+        {{- end }}
+      {{- end }}
       {{- with .Values.antiAffinityKey }}
       affinity:
         podAntiAffinity:
@@ -65,7 +76,7 @@ spec:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
             - name: ORDO_ACCESS__ADMINTOKEN
               valueFrom:
-                secretKeyRef: { name: {{ $adminSecret }}, key: token }
+                secretKeyRef: { name: {{ $adminSecret }}, key: hash }
             {{- with .Values.etcd.userSecretName }}
             - name: ORDO_ETCD__USER
               valueFrom:
@@ -75,7 +86,9 @@ spec:
             - name: ORDO_SERVER
               value: https://{{ include "ordo.name" . }}-$(ORDO_MEMBER).{{ include "ordo.memberDomain" . }}:7410
             - { name: ORDO_CA, value: /secrets/tls/ca.crt }
-            - { name: ORDO_TOKEN, value: $(ORDO_ACCESS__ADMINTOKEN) }
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - { name: api, containerPort: 7410 }
             {{- if .Values.zookeeper.enabled }}
@@ -88,12 +101,22 @@ spec:
             {{- range $volume, $_ := $secretVolumes }}
             - { name: {{ $volume }}, mountPath: /secrets/{{ $volume }}, readOnly: true }
             {{- end }}
+            {{- if .Values.kubernetesIssuer.enabled }}
+            - { name: kubernetes, mountPath: /secrets/kubernetes, readOnly: true }
+            {{- end }}
       volumes:
         - name: settings
           configMap: { name: {{ include "ordo.name" . }} }
         {{- range $volume, $secret := $secretVolumes }}
         - name: {{ $volume }}
           secret: { secretName: {{ $secret }} }
+        {{- end }}
+        {{- if .Values.kubernetesIssuer.enabled }}
+        - name: kubernetes
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
         {{- end }}
   volumeClaimTemplates:
     - metadata:

@@ -4,7 +4,7 @@ namespace Ordo.EndToEnd.Tests.Deployment;
 [Kind(TestKind.Exclusive)]
 public sealed class HelmChartTests : IAsyncLifetime
 {
-    private const string Exec = "kubectl -n ordo exec ordo-1 -- ";
+    private const string Exec = "kubectl -n ordo exec -i ordo-1 -- ";
     private const int SpareHost = 4;
 
     private readonly KubernetesControlPlane _kubernetes = new();
@@ -62,9 +62,11 @@ public sealed class HelmChartTests : IAsyncLifetime
         await RunAsync("helm get manifest ordo > manifest; ! grep -w init manifest");
         Assert.Empty(await RunAsync("helm get hooks ordo"));
 
+        await AddFourthMemberAsync(testbed, members![0]);
+
         await RunAsync("helm uninstall ordo");
         await _kubernetes.WaitForPodsAsync("member", 0);
-        Assert.Equal(4, (await RunAsync("kubectl get pvc --no-headers | grep -v Terminating")).Count);
+        Assert.Equal(5, (await RunAsync("kubectl get pvc --no-headers | grep -v Terminating")).Count);
     }
 
     [Fact]
@@ -88,9 +90,11 @@ public sealed class HelmChartTests : IAsyncLifetime
             "etcd --listen-client-urls http://10.0.0.4:2379 --advertise-client-urls http://10.0.0.4:2379";
         (await testbed.RunShellOnHostAsync(SpareHost, $"{Etcd} > log 2>&1 &")).AssertSuccess();
         var members = await StartMembersAsync(testbed);
-        (await members[0].ExecAsync(init.Split("exec ordo-billing-1 -- ")[1])).AssertSuccess();
+        (await members[0].ExecAsync(init.Split("exec -i ordo-billing-1 -- ")[1])).AssertSuccess();
         await AssertSecuredAndReadyAsync(members);
-        (await members[0].ExecAsync("ordo cluster status | grep etcd")).AssertSuccess();
+        (
+            await members[0].ExecAsync("ordo cluster status --token-file /dev/stdin < admin.token | grep etcd")
+        ).AssertSuccess();
         (await members[0].ExecAsync("echo ruok | openssl s_client -quiet 10.0.0.2:7411 | grep imok")).AssertSuccess();
     }
 
@@ -101,14 +105,67 @@ public sealed class HelmChartTests : IAsyncLifetime
             "--set tls.certManager=true,backup.enabled=true,monitoring.enabled=true,maintenance=true "
             + "--set 'etcd.servers={https://etcd:2379},image.pullSecrets={pull},tls.extraHosts={ordo.example}' "
             + "--set etcd.caSecretName=a,etcd.certificateSecretName=b,etcd.userSecretName=c,monitoring.labels.team=d "
-            + "--set members=5,antiAffinityKey=,storage.className=fast";
-        await RunAsync($"kubectl create namespace ordo; helm lint --strict ./helm {Options}");
+            + "--set members=5,antiAffinityKey=,storage.className=fast -f values.yaml";
+        var digest = $"sha256:{new string('a', 64)}";
+        var values = $$"""
+            image: { digest: "{{digest}}" }
+            commonLabels: { team: e, app.kubernetes.io/name: ignored }
+            commonAnnotations: { owner: f }
+            podLabels: { tier: g }
+            podAnnotations: { note: h }
+            serviceAccount: { annotations: { role: i } }
+            extraEnv: [{ name: TZ, value: UTC }]
+            priorityClassName: high
+            topologySpreadConstraints: [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule }]
+            service: { type: LoadBalancer, annotations: { internal: j }, loadBalancerSourceRanges: [10.0.0.0/8] }
+            networkPolicy: { enabled: true, clients: [{ podSelector: { matchLabels: { app: shop } } }] }
+            kubernetesIssuer: { enabled: true }
+            """;
+        File.WriteAllText(_kubernetes.Folder["values.yaml"], values);
+        await RunAsync("kubectl create namespace ordo; kubectl create priorityclass high");
+        await RunAsync($"helm lint --strict ./helm {Options}");
 
         // GitOps tools render a chart in this way, without looking at Secrets.
         await RunAsync($"helm template ordo ./helm {Options} | kubectl apply --validate=strict -f -");
 
         await _kubernetes.WaitForPodsAsync("member", 5);
+        (string Object, string Filter, string Expected)[] fields =
+        [
+            ("pod/ordo-1", ".spec.containers[0].image", $"ordo:0.0.0@{digest}"),
+            ("pod/ordo-1", ".metadata | .labels.team + .labels.tier + .annotations.note", "egh"),
+            (
+                "pod/ordo-1",
+                ".spec | .serviceAccountName, .priorityClassName, .containers[0].env[-1].name",
+                "ordo high TZ"
+            ),
+            ("pod/ordo-1", ".spec.topologySpreadConstraints[0].labelSelector.matchLabels[]", "member ordo ordo"),
+            ("pod/ordo-1", ".spec.containers[0].volumeMounts[-1].mountPath", "/secrets/kubernetes"),
+            ("pod/ordo-1", ".spec.volumes[].projected | .. | .path? // empty", "token ca.crt"),
+            ("configmap/ordo", ".data[] | fromjson.access[]", "/secrets/kubernetes/ca.crt /secrets/kubernetes/token"),
+            ("serviceaccount/ordo", ".metadata | .labels.team + .annotations.owner + .annotations.role", "efi"),
+            ("servicemonitor/ordo", ".metadata.labels.team", "d"),
+            ("service/ordo", ".metadata.annotations.internal, .spec.loadBalancerSourceRanges[]", "j 10.0.0.0/8"),
+            ("networkpolicy/ordo", ".spec.ingress[] | .ports[].port, (.from | length)", "7412 1 7410 2"),
+        ];
+        foreach (var (name, filter, expected) in fields)
+        {
+            Assert.Equal(expected, string.Join(' ', await RunAsync($"kubectl get {name} -o json | jq -r '{filter}'")));
+        }
+
         await RunAsync("helm template ordo ./helm --set replicas=5 2>&1 | grep \"'replicas' not allowed\"");
+    }
+
+    [Fact]
+    public async Task Settings_change_the_pod_template_but_the_number_of_members_does_not()
+    {
+        var original = await RenderAsync("members=3");
+
+        Assert.Equal(original, await RenderAsync("members=4"));
+        Assert.NotEqual(original, await RenderAsync("settings.cluster.discoveryPeriod=1m"));
+        Assert.NotEqual(original, await RenderAsync("etcd.servers={etcd:2379}"));
+
+        Task<IReadOnlyList<string>> RenderAsync(string value) =>
+            RunAsync($"helm template ordo ./helm -s templates/statefulset.yaml --set '{value}' | grep -v replicas:");
     }
 
     private static async Task AssertSecuredAndReadyAsync(List<SimulatedPod> members)
@@ -116,17 +173,43 @@ public sealed class HelmChartTests : IAsyncLifetime
         foreach (var (index, member) in members.Index())
         {
             await Eventually.TrueAsync("the pod is ready", () => member.PassesAsync("readinessProbe"));
-            Assert.Equal([$"{index + 1}"], (await member.ExecAsync("ordo next tickets")).AssertSuccess());
+            Assert.Equal([$"{index + 1}"], (await member.ExecAsAdminAsync("ordo next tickets")).AssertSuccess());
+            (await member.ExecAsync("env > variables; ! grep -f admin.token variables")).AssertSuccess();
         }
 
-        (await members[0].ExecAsync("ORDO_TOKEN= ordo next tickets")).AssertFailedWithOneErrorLine(
+        (await members[0].ExecAsync("ordo next tickets")).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,
             "Authentication required"
         );
-        (await members[0].ExecAsync("ordo cluster init")).AssertFailedWithOneErrorLine(
+        (await members[0].ExecAsAdminAsync("ordo cluster init")).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,
             "already initialized"
         );
+    }
+
+    private async Task AddFourthMemberAsync(MultiHostTestbed testbed, SimulatedPod first)
+    {
+        await RunAsync("helm upgrade ordo ./helm --reset-then-reuse-values --set members=4");
+        var pods = await _kubernetes.WaitForPodsAsync("member", 4);
+        Assert.Single(
+            pods.DistinctBy(
+                pod => $"{pod!["metadata"]!["labels"]!["controller-revision-hash"]}",
+                StringComparer.Ordinal
+            )
+        );
+
+        var fourth = new SimulatedPod(_kubernetes, testbed, SpareHost, pods[3]!);
+        for (var host = 1; host <= SpareHost; host++)
+        {
+            File.AppendAllLines(testbed.GetPath(host, "/etc/hosts"), [fourth.DnsEntry]);
+        }
+
+        await fourth.PrepareAsync();
+        await fourth.StartAsync();
+        await Eventually.TrueAsync(fourth.ReadLog, () => fourth.PassesAsync("livenessProbe"));
+        (await first.ExecAsAdminAsync("ordo cluster add ordo-4.ordo-members.ordo.svc:7412")).AssertSuccess();
+        await Eventually.TrueAsync(fourth.ReadLog, () => fourth.PassesAsync("readinessProbe"));
+        Assert.Equal(["4"], (await fourth.ExecAsAdminAsync("ordo next tickets")).AssertSuccess());
     }
 
     private async Task<List<SimulatedPod>> StartMembersAsync(MultiHostTestbed testbed)

@@ -21,6 +21,8 @@ internal sealed class SimulatedPod(KubernetesControlPlane kubernetes, MultiHostT
     public async Task PrepareAsync()
     {
         File.WriteAllText(testbed.GetPath(host, "/root/ordo"), MultiHostTestbed.OrdoLauncherScriptText);
+        // The redirection of a command's input needs the operator's token file on this host.
+        File.WriteAllText(testbed.GetPath(host, "/admin.token"), File.ReadAllText(kubernetes.Folder["admin.token"]));
         await RunAsRootAsync("install ordo /usr/local/bin; chmod go-w /tmp");
         foreach (var mount in Container["volumeMounts"]!.AsArray())
         {
@@ -46,6 +48,10 @@ internal sealed class SimulatedPod(KubernetesControlPlane kubernetes, MultiHostT
     public string ReadLog() => File.ReadAllText(testbed.GetPath(host, "/root/log"));
 
     public Task<ProcessResult> ExecAsync(string command) => testbed.RunShellOnHostAsync(host, $"{_launcher} {command}");
+
+    /// <summary>Runs the CLI with the admin token on its standard input, as the guide does.</summary>
+    public Task<ProcessResult> ExecAsAdminAsync(string command) =>
+        ExecAsync($"{command} --token-file /dev/stdin < admin.token");
 
     public async Task<bool> PassesAsync(string probe)
     {
