@@ -286,6 +286,8 @@ internal static partial class ProtocolMapper
 
     private static LockParticipantInfo ToItem(V1.LockParticipant? item) => item!.ToModel();
 
+    private static UserIdentity ToItem(V1.UserIdentity? item) => item!.ToModel();
+
     private static ClusterMember ToItem(V1.Member? item) => item!.ToModel();
 
     private static IReadOnlyDictionary<string, string> GetHeaders(V1.Message source) =>

@@ -53,6 +53,9 @@ internal abstract class PendingRequest
     /// <summary>How many attempts have failed with an error reply.</summary>
     public int RetryCount { get; set; }
 
+    /// <summary>Whether a member has already rejected the token of an attempt.</summary>
+    public bool HasRetriedWithNewToken { get; set; }
+
     /// <summary>The timestamp at which the request is sent again, or 0 if no retry is scheduled.</summary>
     public long RetryAt { get; set; }
 
@@ -83,6 +86,7 @@ internal abstract class PendingRequest
             payload is NextRequest { HasCount: false, HasIdempotencyKey: false, HasDate: false } && TraceParent is null;
         Outcome = default;
         RetryCount = 0;
+        HasRetriedWithNewToken = false;
         RetryAt = 0;
         WasSent = false;
         LastErrorMessage = null;

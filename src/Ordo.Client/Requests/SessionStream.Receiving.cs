@@ -355,7 +355,8 @@ internal sealed partial class SessionStream
         {
             // A stream keeps the token with which it was opened, so only a new stream can use a new token.
             _mustReplaceStream = true;
-            mustRetry |= request.RetryCount == 0;
+            mustRetry |= !request.HasRetriedWithNewToken;
+            request.HasRetriedWithNewToken = true;
         }
         else if (code == OrdoErrorCode.Exhausted && request.RequestNumber != item.RequestNumber)
         {

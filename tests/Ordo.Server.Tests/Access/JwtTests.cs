@@ -11,6 +11,8 @@ using V1 = Ordo.Protocol.V1;
 
 namespace Ordo.Server.Tests.Access;
 
+#pragma warning disable xUnit1051 // The client has its own timeout.
+
 /// <summary>Tests signing in with JSON Web Tokens. The subject ada is bound to the cluster admin root.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class JwtTests : IAsyncLifetime
@@ -86,6 +88,7 @@ public sealed class JwtTests : IAsyncLifetime
         await AssertRejectedAsync(_issuer.Sign(claims => claims.Remove("exp")), "'exp'");
         await AssertRejectedAsync(_issuer.Sign(claims => claims["nbf"] = now + 600), "not valid yet");
         await AssertRejectedAsync(_issuer.Sign(lifetimeSeconds: -1), "expired");
+        await AssertRejectedAsync(_issuer.Sign(claims => claims["sub"] = null), "The token");
         await AssertRejectedAsync("eyJ.not.json", "well-formed");
     }
 
@@ -180,15 +183,23 @@ public sealed class JwtTests : IAsyncLifetime
     [Fact]
     public async Task Idle_streams_close_when_their_token_expires()
     {
-        await _admin.GetTopic("news").PublishAsync("hello"u8.ToArray());
+        await _api.SendAsync("POST", "/v1/topics/news/messages", "hello", "text/plain", ToHeader(AdminToken));
         using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
         var headers = new Metadata { { "authorization", $"Bearer {_issuer.Sign(lifetimeSeconds: 30)}" } };
-        using var watch = new V1.TopicService.TopicServiceClient(channel).WatchTopic(new() { Name = "news" }, headers);
+        using var watch = new V1.TopicService.TopicServiceClient(channel).WatchTopic(
+            new()
+            {
+                Name = "news",
+                Start = new() { Oldest = true },
+            },
+            headers
+        );
         using var requests = new V1.SessionService.SessionServiceClient(channel).Execute(headers);
         await requests.RequestStream.WriteAsync(
             new() { Items = { new V1.RequestItem { Next = new() { Name = "ids" } } } }
         );
-        Assert.True(await watch.ResponseStream.MoveNext() && await requests.ResponseStream.MoveNext());
+        var firstReplies = Task.WhenAll(watch.ResponseStream.MoveNext(), requests.ResponseStream.MoveNext());
+        Assert.DoesNotContain(false, await firstReplies.WaitAsync(Eventually.DefaultTimeout));
 
         _cluster.Clock.Advance(TimeSpan.FromSeconds(30));
 

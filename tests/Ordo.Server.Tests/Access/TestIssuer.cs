@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -31,6 +33,7 @@ internal sealed class TestIssuer(TimeProvider clock) : IAsyncDisposable
         var issuer = new TestIssuer(clock);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls(issuer.Url);
+        builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
         issuer._app = builder.Build();
         issuer._app.Run(issuer.RespondAsync);
         await issuer._app.StartAsync();

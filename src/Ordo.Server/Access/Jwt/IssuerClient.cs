@@ -33,14 +33,9 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
             Timeout = RequestTimeout,
             MaxResponseContentBufferSize = MaxDocumentBytes,
         };
-        if (tokenPath.Length > 0)
+        if (await ReadTokenAsync(issuer) is { } token)
         {
-            // Any other issuer could use the token to impersonate this member.
-            var token = (await File.ReadAllTextAsync(tokenPath)).Trim();
-            if (new JsonWebToken(token).Issuer == issuer)
-            {
-                http.DefaultRequestHeaders.Authorization = new("Bearer", token);
-            }
+            http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         }
 
         var configuration = await OpenIdConnectConfigurationRetriever.GetAsync(
@@ -51,6 +46,21 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
         return configuration.Issuer == issuer
             ? configuration.SigningKeys
             : throw new InvalidDataException($"The issuer calls itself '{configuration.Issuer}'. Bind that exact URL.");
+    }
+
+    /// <summary>Returns the token only to its own issuer. Any other could use it to impersonate this member.</summary>
+    private async Task<string?> ReadTokenAsync(string issuer)
+    {
+        try
+        {
+            var token = tokenPath.Length == 0 ? null : (await File.ReadAllTextAsync(tokenPath)).Trim();
+            return token is not null && new JsonWebToken(token).Issuer == issuer ? token : null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // Other issuers must keep working. One that needs the token rejects the request, which is logged.
+            return null;
+        }
     }
 
     private bool IsTrusted(X509Chain? chain, SslPolicyErrors errors)

@@ -16,7 +16,8 @@ internal sealed partial class IssuerKeys(
 )
 {
     /// <summary>The pause after each fetch, which keeps forged tokens from flooding the issuer.</summary>
-    public static readonly TimeSpan MinFetchInterval = TimeSpan.FromSeconds(3);
+    /// <remarks>The first token of a new key waits this long, so it must be below a client's stall timeout.</remarks>
+    public static readonly TimeSpan MinFetchInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private Task _pause = Task.CompletedTask;

@@ -77,7 +77,7 @@ internal sealed class JwtVerifier(
         }
 
         var issuer = GetIssuer(token.Issuer);
-        if (!Array.Exists(issuer.Keys, key => token.Kid.Length == 0 || key.KeyId == token.Kid))
+        if (!Array.Exists(issuer.Keys, key => string.IsNullOrEmpty(token.Kid) || key.KeyId == token.Kid))
         {
             var refresh = issuer.RefreshAsync();
             await ((Task)refresh.WaitAsync(timeout, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -129,7 +129,7 @@ internal sealed class JwtVerifier(
             ValidIssuer = token.Issuer,
             ValidAlgorithms = Algorithms,
             IssuerSigningKeys = issuer.Keys,
-            TryAllIssuerSigningKeys = token.Kid.Length == 0,
+            TryAllIssuerSigningKeys = string.IsNullOrEmpty(token.Kid),
 #pragma warning disable CA5404 // VerifiedJwt checks both on every use, because a stream outlasts this validation.
             ValidateAudience = false,
             ValidateLifetime = false,
@@ -144,7 +144,7 @@ internal sealed class JwtVerifier(
             return VerifiedJwt.Reject("The token must be signed with RSA or ECDSA, such as RS256 or ES256.");
         }
 
-        if (!IdentityBinding.IsValidField(token.Subject) || !token.TryGetPayloadValue("exp", out long _))
+        if (!IdentityBinding.IsValidField(token.Subject ?? "") || !token.TryGetPayloadValue("exp", out long _))
         {
             return VerifiedJwt.Reject("The token needs the claim 'exp', and a 'sub' of 1 to 255 printable characters.");
         }

@@ -216,7 +216,7 @@ internal static class ClusterOperations
         // before it changes the members.
         var caller = call.Caller;
         if (
-            caller.User is not null
+            caller.MustAuthenticate
             && await caller.CatchUpAndCheckPermissionAsync(Permission.Admin, "", call.Timeout) is { } denial
         )
         {

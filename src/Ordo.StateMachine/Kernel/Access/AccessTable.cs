@@ -117,7 +117,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         }
 
         var keepsOldTokens = request.KeepsOldTokens ?? hash.IsEmpty;
-        return user with { OldTokens = keepsOldTokens ? oldTokens.ToArray() : [] };
+        return user with { OldTokens = keepsOldTokens ? oldTokens : [] };
     }
 
     private static bool HasSameSettings(AccessUser first, AccessUser second) =>
@@ -176,7 +176,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         {
             Rules = request.Rules ?? user.Rules,
             QuotaPercent = request.QuotaPercent ?? user.QuotaPercent,
-            Identities = identities.ToArray(),
+            Identities = identities,
         };
         return user.OldTokens.Count > AccessUser.MaxOldTokens || identities.Count > AccessUser.MaxIdentities
             ? CommandResult.FromStatus(CommandStatus.CredentialLimitExceeded)
