@@ -183,6 +183,7 @@ public sealed class JwtTests : IAsyncLifetime
     [Fact]
     public async Task Idle_streams_close_when_their_token_expires()
     {
+        await AssertAcceptedAsync(_issuer.Sign()); // Otherwise, the second stream could wait for another fetch.
         await _api.SendAsync("POST", "/v1/topics/news/messages", "hello", "text/plain", ToHeader(AdminToken));
         using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
         var headers = new Metadata { { "authorization", $"Bearer {_issuer.Sign(lifetimeSeconds: 30)}" } };
