@@ -17,7 +17,8 @@ public sealed class RowLevelSecurityFixture : IDatabaseFixture
             LOOP
                 EXECUTE 'ALTER TABLE ' || name || ' ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY, '
                     || 'ADD owner text DEFAULT current_setting(''application_name'')';
-                EXECUTE 'CREATE POLICY own_rows ON ' || name || ' USING (owner = current_setting(''application_name''))';
+                EXECUTE 'CREATE POLICY own_rows ON ' || name
+                    || ' USING (owner = current_setting(''application_name''))';
             END LOOP;
         END $$;
         CREATE EVENT TRIGGER protect ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION protect_tables();

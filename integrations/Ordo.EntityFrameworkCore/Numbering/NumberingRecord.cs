@@ -11,7 +11,7 @@ internal sealed record NumberingRecord
 {
     public const int MaxErrorLength = 1000;
 
-    /// <summary>The <see cref="Id"/> of an imported number that Ordo can never issue. Other imports have none.</summary>
+    /// <summary>The ID of an imported number that Ordo can never issue. Other imports have none.</summary>
     public const long LegacyId = 0;
 
     public NumberState State { get; init; }

@@ -6,8 +6,8 @@ namespace Ordo.EntityFrameworkCore;
 
 /// <summary>The queries that every round runs, compiled once for each model.</summary>
 /// <remarks>
-/// With many sequences, most rounds have a single document. Building these queries anew would then take a large part of
-/// the round. They track their results, and ignore the application's query filters.
+/// With many sequences, most rounds have a single document. Building these queries for each round would then be
+/// costly. They track their results, and ignore the application's query filters.
 /// </remarks>
 internal sealed class RoundQueries(IModel model)
 {

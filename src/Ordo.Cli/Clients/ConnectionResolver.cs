@@ -78,7 +78,7 @@ internal static class ConnectionResolver
                 !IsListed(server, ParseServers(context.Server ?? DefaultServers, "The server of the context")!)
             );
 
-    /// <returns>The token, and the full path of the file. The path is null for a pipe, which can be read once.</returns>
+    /// <returns>The token and the full path. The path is null for a pipe, which can be read only once.</returns>
     public static (string Token, string? Path) ReadTokenFile(string path, string source)
     {
         try

@@ -171,7 +171,7 @@ internal static class UserCommand
     }
 
     private static CliCommand CreateIdentityCommand(
-        string verb,
+        string commandName,
         string description,
         Func<UserIdentity, UserUpdate> createUpdate
     )
@@ -192,9 +192,9 @@ internal static class UserCommand
         var subject = new Option<string>("--subject") { Description = "The claim 'sub'.", HelpName = "TEXT" };
         var group = new Option<string>("--group") { Description = "A value of the claim 'groups'.", HelpName = "TEXT" };
         var command = new CliCommand(
-            verb,
+            commandName,
             description,
-            $"ordo user {verb} shop --issuer https://login.example.com --audience ordo --group billing"
+            $"ordo user {commandName} shop --issuer https://login.example.com --audience ordo --group billing"
         )
         {
             name,
@@ -269,7 +269,7 @@ internal static class UserCommand
         }
         catch (OrdoOutcomeUnknownException) when (token is not null)
         {
-            // If the change took effect, no other token may be valid. Print the new token despite the error, because losing
+            // If the change took effect, this may be the only valid token. Print it despite the error, because losing
             // it could lock out the only admin.
             StandardError.WriteLine(
                 "It is unknown whether the change took effect. If it did, this may be the only token that works "

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Provides the client's fixed token, or the latest one from its file or callback. It is thread-safe.</summary>
+/// <summary>Provides a fixed token, or the latest one from its file or callback. It is thread-safe.</summary>
 /// <remarks>The callback is application code. It runs on the thread pool, and concurrent calls share one run.</remarks>
 internal sealed partial class BearerTokenSource(OrdoClientOptions options, TimeProvider clock, ILogger logger)
 {

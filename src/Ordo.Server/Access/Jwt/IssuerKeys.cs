@@ -28,7 +28,7 @@ internal sealed partial class IssuerKeys(
     /// <summary>A key stays the same object for as long as the issuer publishes it.</summary>
     public SecurityKey[] Keys => _keys;
 
-    /// <summary>Waits for a fetch that starts after this call. If it fails, the keys stay, and the result is false.</summary>
+    /// <summary>Waits for a fetch that starts after this call. A failure keeps the keys, and returns false.</summary>
     public Task<bool> RefreshAsync()
     {
         lock (_lock)

@@ -93,7 +93,8 @@ internal static class UserOperations
 
         if (request.Bind is { Issuer: var issuer } && !IssuerClient.IsValidIssuer(issuer))
         {
-            return $"Invalid issuer {ClientInputText.QuoteAndTruncate(issuer)}. Use the https URL in the tokens' claim 'iss'.";
+            return $"Invalid issuer {ClientInputText.QuoteAndTruncate(issuer)}. "
+                + "Use the https URL in the tokens' claim 'iss'.";
         }
 
         return request.HasTokenSha256 ? ValidateHash(request.TokenSha256) : null;
