@@ -117,7 +117,7 @@ public sealed class CommandCodecTests
             "40" + "00" + "0161" + "00" + "01" + "020162" + "14",
             new CreateUserCommand("a", default, [new(Permission.Write, "b")], QuotaPercent: 20)
         );
-        AssertEncodingAfterHeader("41" + "00" + "0161" + "00" + "00" + "00", new UpdateUserCommand("a"));
+        AssertEncodingAfterHeader("41" + "00" + "0161" + "00" + "00" + "00" + "000000", new UpdateUserCommand("a"));
         AssertEncodingAfterHeader("42" + "00" + "0161", new DeleteUserCommand("a"));
         AssertEncodingAfterHeader("32" + "0161", new DeleteTopicCommand("a"));
         AssertEncodingAfterHeader("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
@@ -254,7 +254,7 @@ public sealed class CommandCodecTests
     [Fact]
     public void Fence_encoding_matches_the_documented_format() =>
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "09" + "07060509" + "0162" + "04" + "03" + "0161" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "11" + "07060509" + "0162" + "04" + "03" + "0161" + "00",
             new DeleteSequenceCommand("a") { Fence = new CommandFence("b", 4) },
             new SessionRequestId(7, 6, 5, 9)
         );

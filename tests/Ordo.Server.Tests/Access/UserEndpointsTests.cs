@@ -58,7 +58,7 @@ public sealed class UserEndpointsTests : IAsyncLifetime
 
         const string Permissions = """{"read":["a"],"write":[],"admin":[],"backup":false}""";
         Assert.Equal(
-            $$"""{"name":"app","hasToken":true,"permissions":{{Permissions}},"quotaPercent":5}""",
+            $$"""{"name":"app","hasToken":true,"permissions":{{Permissions}},"quotaPercent":5,"oldTokenCount":0,"identities":[]}""",
             AssertOk(await _api.SendAsync("GET", "/v1/current-user", headers: app))["user"]!.ToJsonString()
         );
     }
