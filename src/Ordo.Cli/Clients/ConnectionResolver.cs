@@ -107,7 +107,7 @@ internal static class ConnectionResolver
     ) =>
         (options.Token, token, path) switch
         {
-            (not null, _, _) => (options.Token, options.TokenFile),
+            (not null, _, _) => (options.Token, File.Exists(options.TokenFile) ? options.TokenFile : null),
             (_, not null, not null) => throw CommandException.Usage(
                 $"{TokenVariable} and {TokenFileVariable} are both set. Unset one."
             ),
