@@ -149,7 +149,7 @@ class Invoker:
         try:
             return self.settings.get_token()
         except ValueError:
-            return previous  # This error would tell the caller that nothing was sent.
+            return previous  # This error would wrongly mean that nothing was sent.
 
     async def _send_in_session(self, request: Request, deadline: float) -> Json:
         # The nonce distinguishes a retry from the request of a copy of this process, which has the same session and

@@ -9,7 +9,7 @@ export PATH=$repository/artifacts/kubernetes/bin:$PATH BUILDAH_ISOLATION=chroot
 
 buildah() { command buildah --root "$PWD/storage" --runroot "$PWD/state" --storage-driver vfs "$@"; }
 
-# A few Debian packages stand in for the base image, so that the test needs no registry.
+# A few Debian packages replace the base image, so that the test needs no registry.
 build_base_image() {
   local suite container
   suite=$(. /etc/os-release && echo "$VERSION_CODENAME")

@@ -76,7 +76,7 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
         return custom.Build(chain.ChainElements[0].Certificate);
     }
 
-    /// <summary>Unlike the library's retriever, it reports the address and the status of a failed request.</summary>
+    /// <summary>Requires TLS, unless both the issuer and the document are on a loopback address.</summary>
     private sealed class DocumentRetriever(HttpClient http, Uri issuer) : IDocumentRetriever
     {
         public async Task<string> GetDocumentAsync(string address, CancellationToken cancel)

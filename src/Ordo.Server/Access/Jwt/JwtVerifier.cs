@@ -17,7 +17,7 @@ internal sealed class JwtVerifier(
     ILogger log
 ) : BackgroundService
 {
-    /// <summary>How long a member can still accept a key that its issuer has removed.</summary>
+    /// <summary>How often the keys are fetched. A removed key works until the next successful fetch.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The cache starts over at this size. A token has at most 16 KiB.</summary>
