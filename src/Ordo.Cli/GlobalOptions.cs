@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Contexts;
@@ -17,6 +18,9 @@ internal static class GlobalOptions
             Arity = ArgumentArity.Zero,
             Recursive = true,
         };
+
+    /// <summary>A command reads its options only once, because its token file can be a pipe.</summary>
+    private static readonly ConditionalWeakTable<ParseResult, CliContext> ConnectionOptions = [];
 
     public static Option<string> Context { get; } =
         Create(
@@ -74,21 +78,7 @@ internal static class GlobalOptions
         public bool WantsJson => parsed.GetValue(Json);
 
         /// <summary>Returns the connection settings that are given on the command line.</summary>
-        public CliContext GetConnectionOptions()
-        {
-            var (token, tokenFile) = parsed.GetValue(TokenFile) is { } path
-                ? ConnectionResolver.ReadTokenFile(path, TokenFile.Name)
-                : default;
-            return new()
-            {
-                Server = parsed.GetValue(Server),
-                Token = token,
-                TokenFile = tokenFile,
-                AllowInsecureToken = parsed.GetValue(AllowInsecureToken) ? true : null,
-                Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
-                Timeout = parsed.GetValue(Timeout),
-            };
-        }
+        public CliContext GetConnectionOptions() => ConnectionOptions.GetOrAdd(parsed, ReadConnectionOptions);
 
         /// <summary>Combines the options with the environment and the selected context.</summary>
         public ConnectionSettings GetConnection() =>
@@ -102,6 +92,22 @@ internal static class GlobalOptions
         /// <inheritdoc cref="ClientFactory.ConnectAsync(ConnectionSettings, bool)"/>
         public Task<OrdoClient> ConnectAsync(bool useSession = false) =>
             ClientFactory.ConnectAsync(parsed.GetConnection(), useSession);
+    }
+
+    private static CliContext ReadConnectionOptions(ParseResult parsed)
+    {
+        var (token, tokenFile) = parsed.GetValue(TokenFile) is { } path
+            ? ConnectionResolver.ReadTokenFile(path, TokenFile.Name)
+            : default;
+        return new()
+        {
+            Server = parsed.GetValue(Server),
+            Token = token,
+            TokenFile = tokenFile,
+            AllowInsecureToken = parsed.GetValue(AllowInsecureToken) ? true : null,
+            Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
+            Timeout = parsed.GetValue(Timeout),
+        };
     }
 
     /// <remarks>An empty value is rejected, so that an unset shell variable cannot select another cluster.</remarks>

@@ -148,7 +148,7 @@ class Invoker:
     def _refresh_token(self, previous: str | None) -> str | None:
         try:
             return self.settings.get_token()
-        except ValueError:
+        except (TypeError, ValueError):
             return previous  # This error would wrongly mean that nothing was sent.
 
     async def _send_in_session(self, request: Request, deadline: float) -> Json:

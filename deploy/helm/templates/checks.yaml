@@ -15,6 +15,10 @@
   {{- fail "The name of the release is part of host names. Use at most 40 lowercase letters, digits or '-'." }}
 {{- end }}
 
+{{- if and .Values.networkPolicy.clients (not .Values.networkPolicy.enabled) }}
+  {{- fail "networkPolicy.clients has no effect by itself. Also set networkPolicy.enabled=true." }}
+{{- end }}
+
 {{- /* Without a connection to Kubernetes, as in 'helm template', this lookup returns nothing instead of a list. */}}
 {{- if and .Values.checkSecrets (lookup "v1" "Secret" .Release.Namespace "") }}
   {{- include "ordo.requireSecret" (dict

@@ -85,12 +85,8 @@ internal static class ConnectionResolver
         {
             using var reader = File.OpenText(path);
             var token = reader.ReadToEnd().Trim();
-            var fullPath = Path.GetFullPath(path);
-
-            // A name such as /dev/stdin would mean another file to the next command that uses a saved context.
-            var isFile = reader.BaseStream.CanSeek && !fullPath.StartsWith("/dev/", StringComparison.Ordinal);
             return token.Length > 0
-                ? (token, isFile ? fullPath : null)
+                ? (token, reader.BaseStream.CanSeek ? Path.GetFullPath(path) : null)
                 : throw CommandException.Usage($"The token file '{path}' is empty.");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -107,13 +103,12 @@ internal static class ConnectionResolver
     ) =>
         (options.Token, token, path) switch
         {
-            (not null, _, _) => (options.Token, File.Exists(options.TokenFile) ? options.TokenFile : null),
+            (not null, _, _) => (options.Token, options.TokenFile),
             (_, not null, not null) => throw CommandException.Usage(
                 $"{TokenVariable} and {TokenFileVariable} are both set. Unset one."
             ),
             (_, not null, _) => (token.Trim(), null),
             (_, _, not null) => ReadTokenFile(path, TokenFileVariable),
-            _ when File.Exists(context?.TokenFile) => ReadTokenFile(context.TokenFile, "The token file of the context"),
             _ => (context?.Token, null),
         };
 

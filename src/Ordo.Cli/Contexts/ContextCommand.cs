@@ -32,8 +32,8 @@ internal static class ContextCommand
     {
         var command = new CliCommand(
             "create",
-            "Saves the connection options, including the token from --token-file, as a context. While that file "
-                + "exists, its current token is used. The first context becomes the current one.",
+            "Saves the connection options, including the token from --token-file, as a context. The first context "
+                + "becomes the current one.",
             CreateExample,
             "ordo context create local"
         );
@@ -73,8 +73,7 @@ internal static class ContextCommand
                 given.Certificate ?? old.Certificate,
                 given.CertificateKey ?? old.CertificateKey,
                 given.Timeout ?? old.Timeout,
-                given.AllowInsecureToken ?? old.AllowInsecureToken,
-                given.Token is null ? old.TokenFile : given.TokenFile
+                given.AllowInsecureToken ?? old.AllowInsecureToken
             );
         });
     }

@@ -15,9 +15,13 @@ internal sealed record CliContext(
     string? Certificate = null,
     string? CertificateKey = null,
     TimeSpan? Timeout = null,
-    bool? AllowInsecureToken = null,
-    string? TokenFile = null
-);
+    bool? AllowInsecureToken = null
+)
+{
+    /// <summary>The token's file. It is not saved, because it may later hold the token of another cluster.</summary>
+    [JsonIgnore]
+    public string? TokenFile { get; init; }
+}
 
 /// <summary>The user's named contexts. The file contains tokens, so only its owner can read it.</summary>
 internal sealed partial record ContextFile(Dictionary<string, CliContext> Contexts, string? Current = null)

@@ -187,7 +187,9 @@ internal sealed class Caller
         }
 
         var error = await CheckPermissionCatchingUpIfDeniedAsync(permission, name);
-        return isThrottled && error?.Code == OrdoErrorCode.Unauthenticated
+
+        // An expired token is no guess, and its client must learn that it needs a new one.
+        return isThrottled && error?.Code == OrdoErrorCode.Unauthenticated && error != VerifiedJwt.ExpiredError
             ? AuthenticationThrottle.TooManyFailuresError
             : error;
     }

@@ -24,6 +24,23 @@ public sealed class ConnectionResolverTests
         );
 
     [Fact]
+    public void Variable_names_a_token_file_and_conflicts_with_a_token()
+    {
+        using var folder = new TemporaryFolder();
+        var path = Path.Combine(folder.Path, "token");
+        File.WriteAllText(path, "mine\n");
+        Dictionary<string, string> variables = new() { [ConnectionResolver.TokenFileVariable] = path };
+
+        var connection = ConnectionResolver.Resolve(new CliContext(), null, variables.GetValueOrDefault, Contexts);
+
+        Assert.Equal(("mine", path), (connection.Token, connection.TokenFile));
+        variables[ConnectionResolver.TokenVariable] = "other";
+        Assert.Throws<CommandException>(() =>
+            ConnectionResolver.Resolve(new CliContext(), null, variables.GetValueOrDefault, Contexts)
+        );
+    }
+
+    [Fact]
     public void Token_for_another_machine_without_TLS_is_a_usage_error()
     {
         var failure = Assert.Throws<CommandException>(() =>

@@ -16,7 +16,8 @@ public sealed class ContainerImageTests : IDisposable
         Prerequisite.Require(Environment.IsPrivilegedProcess, "root");
         Prerequisite.RequirePrograms("buildah", "mmdebstrap", "jq");
         Prerequisite.Require(
-            File.Exists(Repository.GetFullPath("artifacts/kubernetes/bin/helm")) || Prerequisite.IsOnPath("helm"),
+            Directory.Exists(Repository.GetFullPath("artifacts/kubernetes/bin"))
+                || (Prerequisite.IsOnPath("helm") && Prerequisite.IsOnPath("kubectl")),
             "Helm and kubectl"
         );
 

@@ -151,6 +151,19 @@ public sealed class JwtTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Expired_token_is_reported_as_expired_to_an_address_with_too_many_failures()
+    {
+        var expired = ToHeader(_issuer.Sign(lifetimeSeconds: -1));
+        var requests = Enumerable
+            .Range(0, 2 * AuthenticationThrottle.MaxFailureBurstPerAddress)
+            .Select(_ => _api.SendAsync("GET", "/v1/current-user", headers: expired));
+
+        var responses = await _cluster.Clock.RunUntilAsync(Task.WhenAll(requests));
+
+        Assert.All(responses, response => Assert.Equal(HttpStatusCode.Unauthorized, response.Status));
+    }
+
+    [Fact]
     public async Task Known_keys_and_static_tokens_work_while_the_issuer_is_down()
     {
         await AssertAcceptedAsync(_issuer.Sign());

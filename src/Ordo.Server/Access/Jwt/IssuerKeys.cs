@@ -37,6 +37,8 @@ internal sealed partial class IssuerKeys(
         }
     }
 
+    public void Clear() => _keys = [];
+
     private static bool IsSameKey(SecurityKey first, SecurityKey second) =>
         first.KeyId == second.KeyId
         && first.GetType() == second.GetType()

@@ -116,9 +116,16 @@ internal sealed class JwtVerifier(
         using var timer = new PeriodicTimer(RefreshInterval, clock);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            foreach (var issuer in BoundIssuers.Distinct())
+            var bound = BoundIssuers.ToHashSet();
+            foreach (var issuer in bound)
             {
                 _ = GetIssuer(issuer).RefreshAsync();
+            }
+
+            // If such an issuer is bound again, it may have removed these keys.
+            foreach (var unbound in _issuers.Keys.Except(bound))
+            {
+                _issuers[unbound].Clear();
             }
         }
     }

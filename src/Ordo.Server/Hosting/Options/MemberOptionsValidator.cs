@@ -18,7 +18,9 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
             ?? CheckElectionTimes(options)
             ?? CheckBackend(options)
             ?? CheckEtcdUsesTls(options)
-            ?? CheckTlsFiles(options.TlsFiles);
+            ?? CheckTlsFiles(options.TlsFiles)
+            ?? CheckOptionalFile(SettingKeys.IssuerCa, options.IssuerCaPath)
+            ?? CheckOptionalFile(SettingKeys.IssuerTokenFile, options.IssuerTokenPath);
         return error is null ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(error);
     }
 
@@ -164,6 +166,9 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         string Missing(string key, string requiredBy) =>
             errors.Invalid(key, value: null, $"a PEM file, because {requiredBy} is set");
     }
+
+    private string? CheckOptionalFile(string key, string path) =>
+        path.Length == 0 || File.Exists(path) ? null : errors.Invalid(key, path, "an existing file");
 
     private string Invalid(OrdoMemberOptions options, string key, string allowed) =>
         errors.Invalid(key, Settings.Get(key).Format(options), allowed);
