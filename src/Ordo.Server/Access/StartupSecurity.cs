@@ -131,7 +131,7 @@ internal static partial class StartupSecurity
         Level = LogLevel.Warning,
         Message = "The setting access:adminToken differs from the admin's stored token. It does not change that token, "
             + "which it sets only when a cluster is initialized. To replace the token, run 'ordo user update admin "
-            + "--new-token'. Then put the new token's hash into the setting, or remove the setting."
+            + "--new-token'. Then remove the setting, or set it to sha256: and the hash of the new token."
     )]
     private static partial void LogAdminTokenDiffers(ILogger log);
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -74,10 +75,11 @@ public sealed class JwtTests : IAsyncLifetime
         var foreignKey = TestIssuer.CreateKey();
         foreignKey.KeyId = _issuer.Key.KeyId;
         var valid = _issuer.Sign();
+        var json = _issuer.CreateClaims().ToJsonString();
         var now = _cluster.Clock.GetUtcNow().ToUnixTimeSeconds();
         await AssertAcceptedAsync(valid);
 
-        await AssertRejectedAsync(new JsonWebTokenHandler().CreateToken(_issuer.CreateClaims().ToJsonString()), "RSA");
+        await AssertRejectedAsync(new JsonWebTokenHandler().CreateToken(json), "RSA");
         await AssertRejectedAsync(valid[..(valid.LastIndexOf('.') + 1)], "not signed");
         await AssertRejectedAsync(_issuer.Sign(credentials: new(publicKey, "HS256")), "RSA");
         await AssertRejectedAsync(_issuer.Sign(credentials: new(foreignKey, "ES256")), "not signed");
@@ -90,6 +92,17 @@ public sealed class JwtTests : IAsyncLifetime
         await AssertRejectedAsync(_issuer.Sign(lifetimeSeconds: -1), "expired");
         await AssertRejectedAsync(_issuer.Sign(claims => claims["sub"] = null), "The token");
         await AssertRejectedAsync("eyJ.not.json", "well-formed");
+        await AssertRejectedAsync(SignRaw(json, new() { ["crit"] = new List<string> { "x" } }), "'crit'");
+        await AssertRejectedAsync(SignRaw(json, new() { ["typ"] = "logout+jwt" }), "event");
+        await AssertRejectedAsync(SignRaw(json[..^1] + ""","groups":["\ud800"]}""", []), "well-formed");
+
+        string SignRaw(string payload, Dictionary<string, object> headers)
+        {
+            headers["alg"] = "ES256";
+            var header = Base64UrlEncoder.Encode(JsonSerializer.Serialize(headers));
+            var text = $"{header}.{Base64UrlEncoder.Encode(payload)}";
+            return $"{text}.{JwtTokenUtilities.CreateEncodedSignature(text, new(_issuer.Key, "ES256"))}";
+        }
     }
 
     [Fact]

@@ -15,6 +15,9 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
 {
     private const int MaxDocumentBytes = 1 << 20;
 
+    /// <summary>A forged token without a key ID is checked against every key.</summary>
+    private const int MaxKeys = 50;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public static bool IsValidIssuer(string issuer) =>
@@ -43,9 +46,14 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
             new DocumentRetriever(http, new Uri(issuer)),
             CancellationToken.None
         );
-        return configuration.Issuer == issuer
+        if (configuration.Issuer != issuer)
+        {
+            throw new InvalidDataException($"The issuer calls itself '{configuration.Issuer}'. Bind that exact URL.");
+        }
+
+        return configuration.SigningKeys.Count <= MaxKeys
             ? configuration.SigningKeys
-            : throw new InvalidDataException($"The issuer calls itself '{configuration.Issuer}'. Bind that exact URL.");
+            : throw new InvalidDataException($"The issuer has more than {MaxKeys} signing keys.");
     }
 
     /// <summary>Returns the token only to its own issuer. Any other could use it to impersonate this member.</summary>

@@ -19,6 +19,9 @@ internal sealed partial class IssuerKeys(
     /// <remarks>The first token of a new key waits this long, so it must be below a client's stall timeout.</remarks>
     public static readonly TimeSpan MinFetchInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The reason for a failure can quote what the issuer has sent.</summary>
+    private const int MaxReasonLength = 500;
+
     private readonly Lock _lock = new();
     private Task _pause = Task.CompletedTask;
     private Task<bool>? _nextFetch;
@@ -39,6 +42,10 @@ internal sealed partial class IssuerKeys(
 
     public void Clear() => _keys = [];
 
+    /// <remarks>RFC 7518, section 3.3, requires RSA keys of at least 2,048 bits.</remarks>
+    private static bool IsUsable(SecurityKey key) =>
+        key is ECDsaSecurityKey or AsymmetricSecurityKey { KeySize: >= 2048 } && key.CanComputeJwkThumbprint();
+
     private static bool IsSameKey(SecurityKey first, SecurityKey second) =>
         first.KeyId == second.KeyId
         && first.GetType() == second.GetType()
@@ -56,7 +63,7 @@ internal sealed partial class IssuerKeys(
 
         try
         {
-            var published = (await fetch()).Where(key => key is AsymmetricSecurityKey && key.CanComputeJwkThumbprint());
+            var published = (await fetch()).Where(IsUsable);
             _keys = [.. published.Select(key => Array.Find(_keys, known => IsSameKey(known, key)) ?? key)];
             _lastFailure = null;
             return true;
@@ -65,7 +72,8 @@ internal sealed partial class IssuerKeys(
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            var reason = failure.GetBaseException().Message;
+            var message = failure.GetBaseException().Message;
+            var reason = message[..Math.Min(message.Length, MaxReasonLength)];
             if (reason != _lastFailure)
             {
                 LogFetchFailed(log, issuer, reason);
@@ -79,8 +87,8 @@ internal sealed partial class IssuerKeys(
     [LoggerMessage(
         EventId = 34,
         Level = LogLevel.Warning,
-        Message = "Failed to fetch the keys of the issuer {Issuer}. Known keys keep working. If the issuer needs a "
-            + "private CA or a token, set access:issuerCa or access:issuerTokenFile. {Reason}"
+        Message = "Failed to fetch the keys of the issuer {Issuer}. {Reason} Known keys keep working. If the issuer "
+            + "needs a private CA or a token, set access:issuerCa or access:issuerTokenFile."
     )]
     private static partial void LogFetchFailed(ILogger log, string issuer, string reason);
 }

@@ -44,7 +44,9 @@ internal sealed class JwtVerifier(
     private readonly ConcurrentDictionary<string, VerifiedJwt> _verified = new(StringComparer.Ordinal);
 
     public static OperationError UnknownIssuerError { get; } =
-        VerifiedJwt.Reject("No user is bound to the token's issuer. An admin can bind one with 'ordo user bind'.");
+        VerifiedJwt.Reject(
+            "No user is bound to the token's issuer. An admin can bind its exact 'iss' with 'ordo user bind'."
+        );
 
     private IEnumerable<string> BoundIssuers =>
         getUsers().SelectMany(user => user.Identities, (_, identity) => identity.Binding.Issuer);
@@ -63,6 +65,7 @@ internal sealed class JwtVerifier(
         try
         {
             token = new JsonWebToken(text);
+            _ = token.Claims; // The parser reads some claims only now.
         }
 #pragma warning disable CA1031 // The parser throws many types of exceptions for malformed claims.
         catch (Exception)
@@ -149,6 +152,12 @@ internal sealed class JwtVerifier(
         if (!Algorithms.Contains(token.Alg))
         {
             return VerifiedJwt.Reject("The token must be signed with RSA or ECDSA, such as RS256 or ES256.");
+        }
+
+        // A logout token has the audience and the subject of an ID token.
+        if (token.TryGetHeaderValue("crit", out object _) || token.Typ is "logout+jwt" or "secevent+jwt")
+        {
+            return VerifiedJwt.Reject("The token has a 'crit' header or reports an event. Send an access or ID token.");
         }
 
         if (!IdentityBinding.IsValidField(token.Subject ?? "") || !token.TryGetPayloadValue("exp", out long _))

@@ -56,7 +56,7 @@ internal sealed class VerifiedJwt(JsonWebToken token, IssuerKeys issuer, Securit
             $"The token of the subject {ClientInputText.QuoteAndTruncate(_subject)} for the audience "
             + ClientInputText.QuoteAndTruncate(string.Join(", ", _audiences));
         return FindMatches(users) is []
-            ? Reject($"{description} matches no user. An admin can bind it with 'ordo user bind'.")
+            ? Reject($"{description} matches no user by its subject or its groups. An admin can run 'ordo user bind'.")
             : Reject($"{description} matches several users. An admin must unbind it from all but one.");
     }
 
