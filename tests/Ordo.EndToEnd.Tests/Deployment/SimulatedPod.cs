@@ -51,7 +51,7 @@ internal sealed class SimulatedPod(KubernetesControlPlane kubernetes, MultiHostT
 
     /// <summary>Runs the CLI with the admin token on its standard input, as the guide does.</summary>
     public Task<ProcessResult> ExecAsAdminAsync(string command) =>
-        testbed.RunShellOnHostAsync(host, $"cat admin.token | {_launcher} {command} --token-file /dev/stdin");
+        ExecAsync($"sh -c 'cat admin.token | {command} --token-file /dev/stdin'");
 
     public async Task<bool> PassesAsync(string probe)
     {

@@ -213,11 +213,15 @@ internal sealed class SampleLog
     {
         var log = new SampleLog();
         var create = new CreateUserCommand("app", TokenHash: default, [new(Permission.Read, "a")]);
+        var identity = new IdentityBinding("https://issuer", "ordo", "ada");
         log.Append(new CreateUserCommand("root", TokenHash: default, [new(Permission.Admin, "")]));
         log.Append(create);
         log.Append(create);
         log.Append(new UpdateUserCommand("app", new byte[AccessUser.TokenHashLength]));
         log.Append(new UpdateUserCommand("app", Rules: [new(Permission.Write, "/a")], QuotaPercent: 20));
+        byte[] nextHash = [1, .. new byte[AccessUser.TokenHashLength - 1]];
+        log.Append(new UpdateUserCommand("app", nextHash) { KeepsOldTokens = true, Bind = identity });
+        log.Append(new UpdateUserCommand("app") { KeepsOldTokens = false, Unbind = identity });
         log.Append(new DeleteUserCommand("app"));
         log.Append(create);
         return log;
