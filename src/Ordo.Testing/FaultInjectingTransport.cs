@@ -34,7 +34,7 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
         settings = settings with
         {
             RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 },
-            MergeIdRequests = false,
+            MergeRequests = false,
         };
         return new OrdoClient(settings, new FaultInjectingTransport(transport, faults))
         {

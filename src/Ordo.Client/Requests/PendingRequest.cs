@@ -64,26 +64,29 @@ internal abstract class PendingRequest
     /// <summary>The W3C trace context of the caller's activity, or null if no trace is being recorded.</summary>
     public string? TraceParent { get; private set; }
 
-    /// <summary>Whether this is a request for one ID that has no idempotency key or trace of its own.</summary>
+    /// <summary>Whether the request may be merged with others. A traced request never is.</summary>
     public bool IsMergeable { get; set; }
 
-    /// <summary>Whether another request can join the <see cref="RequestGroup"/> that this one starts.</summary>
-    public bool CanMergeWith(PendingRequest other) =>
-        IsMergeable && other.IsMergeable && !other.Outcome.MayHaveTakenEffect && Payload.Equals(other.Payload);
+    /// <summary>The position of this request in its <see cref="Group"/>, or null if it was not merged.</summary>
+    public int? IndexInGroup => Group.IsMerged ? (int)(RequestNumber - Group.FirstNumber) : null;
+
+    /// <summary>Whether another request can join the group of this size that this one starts.</summary>
+    public bool CanMergeWith(PendingRequest other, int count) =>
+        IsMergeable
+        && other is { IsMergeable: true, Outcome.MayHaveTakenEffect: false }
+        && RequestMerger.CanJoin(Payload, count, other.Payload);
 
     protected void Initialize(IMessage payload, long deadline, CancellationToken cancellationToken)
     {
         Payload = payload;
         PayloadBytes = payload.CalculateSize();
         IsHeldBack = false;
-        Group = default;
         Deadline = deadline;
         CancellationToken = cancellationToken;
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
             : null;
-        IsMergeable =
-            payload is NextRequest { HasCount: false, HasIdempotencyKey: false, HasDate: false } && TraceParent is null;
+        IsMergeable = TraceParent is null && RequestMerger.IsMergeable(payload, PayloadBytes);
         Outcome = default;
         RetryCount = 0;
         HasRetriedWithNewToken = false;
@@ -131,6 +134,7 @@ internal abstract class PendingRequest
         _cancellationRegistration = default;
         CancellationToken = default;
         Payload = null!;
+        Group = default;
     }
 
     private sealed record CancellationCallbackState(SessionStream Stream, PendingRequest Request)

@@ -6,7 +6,7 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Requests;
 
 /// <summary>Extracts the result of one call from a successful response.</summary>
-/// <param name="indexInGroup">Which ID of the response belongs to the call, or null if the call was not merged.</param>
+/// <param name="indexInGroup">Which part of the response belongs to the call, or null if the call was not merged.</param>
 internal delegate TResult ResultReader<out TResult>(ResponseItem response, int? indexInGroup);
 
 /// <summary>A pooled request that also backs the <see cref="ValueTask{TResult}"/> that its caller awaits.</summary>
@@ -35,8 +35,7 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
         return request;
     }
 
-    public override void StoreResult(ResponseItem response) =>
-        _result = ReadResult(response, Group.IsMerged ? (int)(RequestNumber - Group.FirstNumber) : null);
+    public override void StoreResult(ResponseItem response) => _result = ReadResult(response, IndexInGroup);
 
     public override void DeliverResult() => SetResult(_result!);
 

@@ -4,13 +4,13 @@ namespace Ordo.Client.Requests;
 
 /// <summary>
 /// Builds frames, which are the gRPC messages that each carry a batch of requests. It reuses the same objects for every
-/// frame, so that sending allocates only the request of a merged group.
+/// frame.
 /// </summary>
 internal sealed class RequestFrameBuilder
 {
     /// <summary>
     /// Requests are batched into one frame up to this total size. A larger request is sent in a frame of its own.
-    /// Members accept frames of twice this size.
+    /// Members accept frames of twice this size, which leaves space for the rest of the last group.
     /// </summary>
     private const int MaxBatchBytes = 512 * 1024;
 
@@ -28,7 +28,7 @@ internal sealed class RequestFrameBuilder
 
     /// <summary>Whether the request fits into the frame. The first request always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>
-        _batchBytes == 0 || _batchBytes + EstimateSize(request) <= MaxBatchBytes;
+        _batchBytes == 0 || _batchBytes + ItemOverheadBytes + request.PayloadBytes <= MaxBatchBytes;
 
     public void Reset(ulong sessionId, ulong lowestPending)
     {
@@ -52,10 +52,13 @@ internal sealed class RequestFrameBuilder
         item.RequestNumber = request.Group.LastNumber;
         item.Nonce = request.Group.Nonce;
         item.TraceParent = request.TraceParent ?? "";
-        switch (request.Payload)
+        switch (request.Group.Payload)
         {
             case NextRequest next:
-                item.Next = request.Group.IsMerged ? new NextRequest(next) { Count = (uint)request.Group.Count } : next;
+                item.Next = next;
+                break;
+            case NextForKeysRequest keyed:
+                item.NextForKeys = keyed;
                 break;
             case PublishRequest publish:
                 item.Publish = publish;
@@ -68,10 +71,7 @@ internal sealed class RequestFrameBuilder
                 break;
         }
 
-        _batchBytes += EstimateSize(request);
+        _batchBytes += ItemOverheadBytes + request.Group.PayloadBytes;
         Frame.Items.Add(item);
     }
-
-    /// <summary>Returns an upper bound for the encoded size.</summary>
-    private static int EstimateSize(PendingRequest request) => ItemOverheadBytes + request.PayloadBytes;
 }

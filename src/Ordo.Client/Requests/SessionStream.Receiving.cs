@@ -318,7 +318,11 @@ internal sealed partial class SessionStream
 
     private void HandleReply(PendingRequest request, ResponseItem item)
     {
-        if (item.Problem is null)
+        if (item.NextForKeys is { } keyed && (keyed.IssuedKeys & (1UL << request.IndexInGroup!.Value)) == 0)
+        {
+            SendAgainSeparately(request);
+        }
+        else if (item.Problem is null)
         {
             request.StoreResult(item);
             RemoveRequest(request);
@@ -329,6 +333,19 @@ internal sealed partial class SessionStream
             RemoveRequest(request);
             _undeliveredOutcomes.Enqueue((request, request.Outcome.ToException(cause)));
         }
+    }
+
+    /// <summary>Handles a request whose group was executed without it, for example because its key is known.</summary>
+    /// <remarks>It needs a new number, because the session has stored the group's response.</remarks>
+    private void SendAgainSeparately(PendingRequest request)
+    {
+        RemoveRequest(request);
+        request.Outcome = default;
+        request.IsMergeable = false;
+        request.WasSent = false;
+        request.IsHeldBack = true;
+        request.BacklogNode = _backlog.AddLast(request);
+        RefillWindow();
     }
 
     /// <summary>Returns why the request fails, or null if it stays pending.</summary>

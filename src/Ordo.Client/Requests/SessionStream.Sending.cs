@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
@@ -8,6 +9,8 @@ namespace Ordo.Client.Requests;
 /// <summary>The send loop, which writes pending requests to the gRPC stream in batches called frames.</summary>
 internal sealed partial class SessionStream
 {
+    private readonly List<IMessage> _groupPayloads = [];
+
     // On the thread pool, the send loop is queued behind the callers that have just received results. Those callers can
     // therefore add their next requests first, and the loop sends the requests in one batch.
     void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
@@ -162,13 +165,22 @@ internal sealed partial class SessionStream
 
     private RequestGroup FormGroup(PendingRequest first)
     {
-        var lastNumber = first.RequestNumber;
-        while (_settings.MergeIdRequests && _requestWindow.Find(lastNumber + 1) is { } next && first.CanMergeWith(next))
+        var (lastNumber, bytes) = (first.RequestNumber, first.PayloadBytes);
+        _groupPayloads.Add(first.Payload);
+        while (
+            _settings.MergeRequests
+            && _requestWindow.Find(lastNumber + 1) is { } next
+            && first.CanMergeWith(next, _groupPayloads.Count)
+        )
         {
             lastNumber++;
+            bytes += next.PayloadBytes;
+            _groupPayloads.Add(next.Payload);
         }
 
-        return new RequestGroup(first.RequestNumber, lastNumber, _frameBuilder.Nonce);
+        var payload = _groupPayloads.Count > 1 ? RequestMerger.Merge(_groupPayloads) : first.Payload;
+        _groupPayloads.Clear();
+        return new RequestGroup(first.RequestNumber, lastNumber, _frameBuilder.Nonce, payload, bytes);
     }
 
     private void RecordAttempt(PendingRequest request, RequestGroup group)

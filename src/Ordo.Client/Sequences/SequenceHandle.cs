@@ -178,6 +178,13 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
 
     private static IdRange ReadIds(ResponseItem response, int? indexInGroup)
     {
+        if (response.NextForKeys is { } keyed)
+        {
+            var earlierKeys = keyed.IssuedKeys & ((1UL << indexInGroup!.Value) - 1);
+            var own = keyed.First + ((long)ulong.PopCount(earlierKeys) * keyed.Step);
+            return new IdRange(own, own, keyed.Step);
+        }
+
         var ids = response.Next.ToIdRange();
         if (indexInGroup is not { } index)
         {

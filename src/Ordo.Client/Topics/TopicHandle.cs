@@ -40,7 +40,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         request.Messages.Add(ToProtoMessage(message, TraceHeaders.Capture()));
         return client.ExecuteAsync(
             request,
-            static (response, _) => response.Publish.First,
+            static (response, indexInGroup) => response.Publish.First + (indexInGroup ?? 0),
             _declaration,
             cancellationToken
         );
@@ -58,7 +58,10 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         request.Messages.Add(ToProtoMessages(messages));
         return client.ExecuteAsync(
             request,
-            static (response, _) => response.Publish.ToOffsetRange(),
+            static (response, indexInGroup) =>
+                response.Publish.First + indexInGroup is { } offset
+                    ? new OffsetRange(offset, offset)
+                    : response.Publish.ToOffsetRange(),
             _declaration,
             cancellationToken
         );

@@ -137,7 +137,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             if (frame.Items.Any(static item => item.RequestCase == RequestItem.RequestOneofCase.None))
             {
                 return OperationError.Invalid(
-                    "An item has no request that this member knows. Set next, publish, acquire_lock or release_lock."
+                    "An item has no request that this member knows. Set one field of its request, such as next."
                 );
             }
 

@@ -48,6 +48,15 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
         ResponseItem reply = result.Payload switch
         {
             IssuedIds => new() { Next = SequenceMapper.ToNextResponse(name, result) },
+            IdsForKeys ids => new()
+            {
+                NextForKeys = new()
+                {
+                    IssuedKeys = ids.IssuedKeys,
+                    First = ids.FirstId,
+                    Step = ids.Step,
+                },
+            },
             PublishedOffsets => new() { Publish = MessageOperations.ToPublished(name, result) },
             ClaimedLock claim => new() { AcquireLock = LockOperations.ToGrant(name, claim.Token) },
             _ => new() { ReleaseLock = new() },
@@ -64,6 +73,7 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
             { Publish: { } publish } => BytesPerItem
                 + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
                 + MessageOperations.EstimateObjectBytes(publish),
+            { NextForKeys: { } keyed } => BytesPerItem * (1L + keyed.IdempotencyKeys.Count),
             { Next: { HasDate: true } next } => BytesPerItem
                 + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
             _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
@@ -73,6 +83,7 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
         item switch
         {
             { Next: { } next } => SequenceOperations.ToNextCommand(next).WithFence(next.Fence),
+            { NextForKeys: { } keyed } => new NextIdsForKeysCommand(keyed.Name, keyed.IdempotencyKeys, !keyed.MustExist),
             { Publish: { } publish } => MessageOperations.Publish.ToCommand(publish).WithFence(publish.Fence),
             { AcquireLock: { } acquire } => LockOperations.ToAcquireCommand(acquire).WithFence(acquire.Fence),
             _ => LockOperations.Release.ToCommand(item.ReleaseLock).WithFence(item.ReleaseLock.Fence),

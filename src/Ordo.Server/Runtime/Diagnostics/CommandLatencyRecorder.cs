@@ -18,7 +18,7 @@ internal sealed class CommandLatencyRecorder(
     public static string GetOperationName(Command command) =>
         command switch
         {
-            NextIdsCommand => "next",
+            NextIdsCommand or NextIdsForKeysCommand => "next",
             PublishCommand => "publish",
             RenewLeasesCommand => "keepalive",
             AcquireLockCommand => "acquire",

@@ -108,12 +108,14 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         Add(HistoryTable.PermanentKeys, new HistoryItem(key, stamp, value), stamp, owner);
     }
 
-    /// <summary>Adds a key that <see cref="FindExpiringKey"/> does not find, and returns when it expires.</summary>
-    public long AddExpiringKey(
+    /// <summary>Adds keys that <see cref="FindExpiringKey"/> does not find, and returns when they expire.</summary>
+    /// <param name="values">Where the value of each key is in <paramref name="buffer"/>.</param>
+    public long AddExpiringKeys(
         string scope,
-        KeyDigest digest,
+        ReadOnlySpan<KeyDigest> digests,
         long retentionMs,
-        ReadOnlyMemory<byte> value,
+        ReadOnlyMemory<byte> buffer,
+        ReadOnlySpan<Range> values,
         CommandContext context
     )
     {
@@ -122,9 +124,36 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         // A power of two keeps the buckets few, even if the retention changes often.
         var bucketMs = 1L << (int)long.Log2(retentionMs / MinBucketsPerRetention);
         var bucketEndMs = (expiresAtMs + bucketMs - 1) / bucketMs * bucketMs;
-        var item = new HistoryItem(ToKey(GetOrCreateScope(scope), digest), expiresAtMs, value);
-        Add(HistoryTable.ExpiringKeys, item, bucketEndMs, context.OwnerUserId);
+        var id = new BucketId(GetOrCreateScope(scope), bucketEndMs, context.OwnerUserId);
+        var hashSum = 0UL;
+        for (var i = 0; i < digests.Length; i++)
+        {
+            var item = new HistoryItem(ToKey(id.Scope, digests[i]), expiresAtMs, buffer[values[i]]);
+            Layers.Tail.Add(HistoryTable.ExpiringKeys, item);
+            hashSum += item.ComputeHash();
+        }
+
+        tracker.Work.CountRecords(digests.Length);
+        AddToBucket(new UsageBucket(id, new HistoryCounts { ExpiringKeys = digests.Length }, buffer.Length, hashSum));
         return expiresAtMs;
+    }
+
+    /// <summary>Looks up at most 64 expiring keys. A key whose bit is clear in the result is certainly new.</summary>
+    public ulong FindPossiblyKnownKeys(string scope, ReadOnlySpan<KeyDigest> digests)
+    {
+        if (!_scopes.TryGetValue(scope, out var row))
+        {
+            return 0;
+        }
+
+        Span<HistoryKey> keys = stackalloc HistoryKey[digests.Length];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keys[i] = ToKey(row.Id, digests[i]);
+        }
+
+        tracker.Work.CountRecords(keys.Length);
+        return Layers.Reader.FindPresent(HistoryTable.ExpiringKeys, keys);
     }
 
     public HistoryItem? FindPermanentKey(string scope, KeyDigest digest) =>

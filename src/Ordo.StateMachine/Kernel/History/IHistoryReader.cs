@@ -13,6 +13,18 @@ public interface IHistoryReader
     /// <summary>Returns the item that was stored last under a key, or null if there is none.</summary>
     HistoryItem? Find(HistoryTable table, HistoryKey key);
 
+    /// <summary>Looks up at most 64 keys. Bit i of the result is set if the key at index i has an item.</summary>
+    ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys)
+    {
+        var present = 0UL;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            present |= Find(table, keys[i]) is null ? 0 : 1UL << i;
+        }
+
+        return present;
+    }
+
     /// <summary>
     /// Lazily reads the records or messages of one partition. The first result is the record at
     /// <paramref name="start"/>, or else the nearest one in the direction of the scan.

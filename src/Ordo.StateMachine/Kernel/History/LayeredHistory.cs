@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -6,6 +7,9 @@ namespace Ordo.StateMachine;
 public sealed class LayeredHistory(IHistoryReader newer, IHistoryReader older) : IHistoryReader
 {
     public HistoryItem? Find(HistoryTable table, HistoryKey key) => newer.Find(table, key) ?? older.Find(table, key);
+
+    public ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys) =>
+        newer.FindPresent(table, keys) | older.FindPresent(table, keys);
 
     /// <remarks>Messages are only appended, so a reader at the end of a topic never needs the older part.</remarks>
     public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>

@@ -14,15 +14,15 @@ internal sealed class IdempotencyKeyStore(HistoryModule history, QuotaTable quot
 {
     private const int MaxValueBytes = 20;
 
-    private readonly ByteWriter _value = new();
+    private readonly ByteWriter _values = new();
 
     /// <summary>An upper bound for what one more key adds to the usage.</summary>
     public static QuotaUsage UsagePerKey { get; } =
         UsageBucket.GetUsage(HistoryCounts.One(HistoryTable.ExpiringKeys), MaxValueBytes);
 
-    /// <summary>Returns a rejection if the key would exceed the quota, or null if it fits or is empty.</summary>
-    public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
-        key.IsEmpty ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, UsagePerKey);
+    /// <summary>Returns a rejection if this many keys might exceed the quota, or null if they fit.</summary>
+    public CommandResult? CheckQuota(int keyCount, CommandContext context) =>
+        keyCount == 0 ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, UsagePerKey.Times(keyCount));
 
     /// <summary>Returns the record of a key, or null if the key is null, unknown or expired.</summary>
     public IdempotencyRecord? Find(string scope, KeyDigest? key, long timeMs)
@@ -39,19 +39,48 @@ internal sealed class IdempotencyKeyStore(HistoryModule history, QuotaTable quot
             : throw new HistoryReadException($"An idempotency key of '{scope}' is malformed.");
     }
 
-    /// <summary>Adds a key that <see cref="Find"/> does not find, and returns when it expires.</summary>
+    /// <summary>Removes the keys that <see cref="Find"/> finds, and later copies of a key, from up to 64 keys.</summary>
+    /// <returns>The original indexes of the remaining keys, as bits.</returns>
+    public ulong KeepNew(string scope, ref Span<KeyDigest> keys, long timeMs)
+    {
+        var possiblyKnown = history.FindPossiblyKnownKeys(scope, keys);
+        var (kept, count) = (0UL, 0);
+        for (var i = 0; i < keys.Length; i++)
+        {
+            var isKnown = (possiblyKnown & (1UL << i)) != 0 && Find(scope, keys[i], timeMs) is not null;
+            if (!isKnown && !keys[..count].Contains(keys[i]))
+            {
+                keys[count++] = keys[i];
+                kept |= 1UL << i;
+            }
+        }
+
+        keys = keys[..count];
+        return kept;
+    }
+
+    /// <summary>Adds different keys that <see cref="Find"/> does not find, and returns when they expire.</summary>
+    /// <param name="step">What each key adds to the <paramref name="first"/> of the previous one.</param>
     public long Add(
         string scope,
-        KeyDigest key,
+        ReadOnlySpan<KeyDigest> keys,
         ulong fingerprint,
         long first,
         long retentionMs,
-        CommandContext context
+        CommandContext context,
+        long step = 1
     )
     {
-        _value.Clear();
-        _value.WriteVarUInt64(fingerprint);
-        _value.WriteVarUInt64((ulong)first);
-        return history.AddExpiringKey(scope, key, retentionMs, _value.WrittenMemory, context);
+        _values.Clear();
+        Span<Range> ranges = stackalloc Range[keys.Length];
+        for (var i = 0; i < ranges.Length; i++)
+        {
+            var start = _values.Length;
+            _values.WriteVarUInt64(fingerprint);
+            _values.WriteVarUInt64((ulong)(first + (i * step)));
+            ranges[i] = start.._values.Length;
+        }
+
+        return history.AddExpiringKeys(scope, keys, retentionMs, _values.WrittenMemory, ranges, context);
     }
 }

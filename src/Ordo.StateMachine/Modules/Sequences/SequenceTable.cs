@@ -27,6 +27,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
+        registry.AddInPlaceCommand(NextIdsForKeysCommand.Definition, AllocateIdsForKeys);
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
@@ -37,6 +38,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
         registry.AddResults(
             IssuedIds.Definition,
+            IdsForKeys.Definition,
             SequenceSettings.Definition,
             DeletedSequence.Definition,
             SuspendedSequence.Definition,
@@ -65,43 +67,87 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
         }
 
-        if (sequence?.Numbering is not null)
-        {
-            return CommandResult.FromStatus(CommandStatus.DateRequired);
-        }
-
-        if (!CanIssueIds(command.TargetName, sequence, request.CreateIfMissing, out var rejection))
+        var keyCount = key is null ? 0 : 1;
+        if (!TryPrepareIssue(command.TargetName, ref sequence, request.CreateIfMissing, keyCount, context, out var rejection))
         {
             return rejection;
         }
 
-        if (_idempotencyKeys.CheckQuota(request.IdempotencyKey, context) is { } keyRejection)
-        {
-            return keyRejection;
-        }
-
-        if (sequence is null && CheckQuota(command.TargetName.Length, context) is { } sequenceRejection)
-        {
-            return sequenceRejection;
-        }
-
-        sequence ??= Create(
-            Encoding.ASCII.GetString(command.TargetName),
-            1,
-            1,
-            IdempotencyKeyRules.DefaultRetentionMs,
-            context
-        );
-        if (!sequence.Row.TryAdvance(request.IdCount, out var advanced))
+        if (!TryIssue(sequence, request.IdCount, context, out var first))
         {
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        var first = sequence.Row.LastId + advanced.Step;
+        var fingerprint = RequestFingerprint.Of(request.IdCount, request.CreateIfMissing);
+        var expiresAtMs = key is null ? 0 : StoreKeys(sequence.Row, [key.Value], fingerprint, first, context);
+        return CreateSuccessResult(sequence.Row.Step, first, request.IdCount, expiresAtMs);
+    }
+
+    /// <summary>Issues an ID for each new key, or no ID at all if the sequence cannot serve all of them.</summary>
+    private CommandResult AllocateIdsForKeys(in EncodedCommand command, CommandContext context)
+    {
+        Span<KeyDigest> buffer = stackalloc KeyDigest[NextIdsForKeysCommand.MaxKeys];
+        var keys = NextIdsForKeysCommand.ReadDigests(command.Fields, buffer, out var createIfMissing);
+        var sequence = _byName.Find(command.TargetName);
+        if (TryPrepareIssue(command.TargetName, ref sequence, createIfMissing, keys.Length, context, out _))
+        {
+            var newKeys = _idempotencyKeys.KeepNew(sequence.Row.Name, ref keys, context.ClusterTimeMs);
+            if (!keys.IsEmpty && TryIssue(sequence, keys.Length, context, out var first))
+            {
+                StoreKeys(sequence.Row, keys, RequestFingerprint.Of(count: 1, createIfMissing), first, context);
+                return CommandResult.Ok(new IdsForKeys(newKeys, first, sequence.Row.Step));
+            }
+        }
+
+        return CommandResult.Ok(new IdsForKeys(IssuedKeys: 0));
+    }
+
+    /// <summary>Checks that a request may get plain IDs and store its keys, and then creates a missing sequence.</summary>
+    private bool TryPrepareIssue(
+        ReadOnlySpan<byte> name,
+        [NotNullWhen(true)] ref Sequence? sequence,
+        bool createIfMissing,
+        int keyCount,
+        CommandContext context,
+        out CommandResult rejection
+    )
+    {
+        if (sequence?.Numbering is not null)
+        {
+            rejection = CommandResult.FromStatus(CommandStatus.DateRequired);
+            return false;
+        }
+
+        if (!CanIssueIds(name, sequence, createIfMissing, out rejection))
+        {
+            return false;
+        }
+
+        var exceededQuota = _idempotencyKeys.CheckQuota(keyCount, context)
+            ?? (sequence is null ? CheckQuota(name.Length, context) : null);
+        if (exceededQuota is not null)
+        {
+            rejection = exceededQuota.Value;
+            return false;
+        }
+
+        sequence ??= Create(Encoding.ASCII.GetString(name), 1, 1, IdempotencyKeyRules.DefaultRetentionMs, context);
+        return true;
+    }
+
+    /// <summary>Advances a sequence. Returns false if it has too few IDs left.</summary>
+    private static bool TryIssue(Sequence sequence, int count, CommandContext context, out long first)
+    {
+        first = 0;
+        if (!sequence.Row.TryAdvance(count, out var advanced))
+        {
+            return false;
+        }
+
+        first = sequence.Row.LastId + advanced.Step;
         sequence.Update(advanced);
-        var expiresAtMs = key is null ? 0 : StoreIdempotencyKey(sequence, key.Value, request, first, context);
-        context.Emit(new IdsIssued(advanced.Name, request.IdCount));
-        return CreateSuccessResult(advanced.Step, first, request.IdCount, expiresAtMs);
+        context.Emit(new IdsIssued(advanced.Name, count));
+        return true;
     }
 
     /// <summary>
@@ -401,19 +447,14 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
-    /// <summary>Stores an idempotency key and returns its expiry time.</summary>
-    private long StoreIdempotencyKey(
-        Sequence sequence,
-        KeyDigest key,
-        in NextIdsFields request,
+    /// <summary>Stores the idempotency keys of consecutive IDs, and returns their expiry time.</summary>
+    private long StoreKeys(
+        in SequenceState row,
+        ReadOnlySpan<KeyDigest> keys,
+        ulong fingerprint,
         long first,
         CommandContext context
-    )
-    {
-        var retentionMs = sequence.Row.IdempotencyKeyRetentionMs;
-        var fingerprint = RequestFingerprint.Of(request.IdCount, request.CreateIfMissing);
-        return _idempotencyKeys.Add(sequence.Row.Name, key, fingerprint, first, retentionMs, context);
-    }
+    ) => _idempotencyKeys.Add(row.Name, keys, fingerprint, first, row.IdempotencyKeyRetentionMs, context, row.Step);
 
     /// <summary>Adds a sequence. The caller must have checked the quota.</summary>
     private Sequence Add(in SequenceState row)

@@ -160,7 +160,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         var keyExpiresAtMs = key is null
             ? 0
-            : _idempotencyKeys.Add(topic.KeyScope, key.Value, fingerprint, first, topic.Row.KeyRetentionMs, context);
+            : _idempotencyKeys.Add(topic.KeyScope, [key.Value], fingerprint, first, topic.Row.KeyRetentionMs, context);
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
 

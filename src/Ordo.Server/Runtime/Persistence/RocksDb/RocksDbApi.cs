@@ -184,6 +184,22 @@ internal static unsafe partial class RocksDbApi
         ref nint error
     );
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_batched_multi_get_cf")]
+    public static partial void MultiGet(
+        nint database,
+        nint options,
+        nint family,
+        nint count,
+        ReadOnlySpan<nint> keys,
+        ReadOnlySpan<nint> keyLengths,
+        Span<nint> values,
+        Span<nint> errors,
+        byte isSorted
+    );
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_pinnableslice_destroy")]
+    public static partial void DestroyValue(nint value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_create_iterator_cf")]
     public static partial nint CreateIterator(nint database, nint options, nint family);
 

@@ -90,6 +90,48 @@ internal sealed class RocksDbDatabase : IDisposable
         }
     }
 
+    /// <inheritdoc cref="IHistoryReader.FindPresent"/>
+    public unsafe ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys)
+    {
+        var bytes = stackalloc byte[keys.Length * RocksDbItems.KeyBytes];
+        Span<nint> pointers = stackalloc nint[keys.Length];
+        Span<nint> lengths = stackalloc nint[keys.Length];
+        Span<nint> values = stackalloc nint[keys.Length];
+        Span<nint> errors = stackalloc nint[keys.Length];
+        lengths.Fill(RocksDbItems.KeyBytes);
+        errors.Clear();
+        for (var i = 0; i < keys.Length; i++, bytes += RocksDbItems.KeyBytes)
+        {
+            RocksDbItems.WriteKey(new Span<byte>(bytes, RocksDbItems.KeyBytes), keys[i]);
+            pointers[i] = (nint)bytes;
+        }
+
+        var family = _families[(int)table];
+        RocksDbApi.MultiGet(_handle, _shared.Read, family, keys.Length, pointers, lengths, values, errors, isSorted: 0);
+        var present = 0UL;
+        nint firstError = 0;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            if (values[i] != 0)
+            {
+                present |= 1UL << i;
+                RocksDbApi.DestroyValue(values[i]);
+            }
+
+            if (firstError == 0)
+            {
+                firstError = errors[i];
+            }
+            else
+            {
+                RocksDbApi.Free(errors[i]);
+            }
+        }
+
+        RocksDbApi.Check(firstError);
+        return present;
+    }
+
     /// <summary>Reads the first items of a range that includes both ends. The range may run backward.</summary>
     /// <returns>The items, and the key of the following item if there is one.</returns>
     public (List<HistoryItem> Items, HistoryKey? Next) Read(

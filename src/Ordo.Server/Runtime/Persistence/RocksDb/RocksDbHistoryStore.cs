@@ -57,6 +57,9 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
         Read((Table: table, Key: key), static (database, wanted) => database?.Find(wanted.Table, wanted.Key));
 
+    public ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys) =>
+        Read(keys, (database, wanted) => database?.FindPresent(table, wanted) ?? 0);
+
     public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
         ReadRange(table, start, start with { Offset = isDescending ? 0 : ulong.MaxValue });
 
@@ -252,6 +255,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     }
 
     private TResult Read<TArgument, TResult>(TArgument argument, Func<RocksDbDatabase?, TArgument, TResult> read)
+        where TArgument : allows ref struct
     {
         lock (_readLock)
         {

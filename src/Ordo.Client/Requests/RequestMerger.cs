@@ -1,0 +1,61 @@
+using Google.Protobuf;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>Decides which requests can form a <see cref="RequestGroup"/>, and builds the request of a group.</summary>
+internal static class RequestMerger
+{
+    /// <summary>The most idempotency keys or messages of a group. A member accepts no more keys.</summary>
+    private const int MaxItems = 64;
+
+    private const int MaxPublishBytes = 1024;
+
+    /// <summary>Whether a request is for one ID or one small message, and has no condition of its own.</summary>
+    public static bool IsMergeable(IMessage payload, int payloadBytes) =>
+        payload switch
+        {
+            NextRequest { HasCount: false, HasDate: false } next => !next.HasIdempotencyKey || next.Fence is null,
+            PublishRequest { HasIdempotencyKey: false, HasExpectedOffset: false, Messages: [{ Headers.Count: 0 }] } =>
+                payloadBytes <= MaxPublishBytes,
+            _ => false,
+        };
+
+    /// <summary>Whether a mergeable request can join a group that has this first request and this size.</summary>
+    public static bool CanJoin(IMessage first, int count, IMessage other) =>
+        (first, other) switch
+        {
+            (NextRequest { HasIdempotencyKey: true } x, NextRequest { HasIdempotencyKey: true } y) => count < MaxItems
+                && (x.Name, x.MustExist) == (y.Name, y.MustExist),
+            (PublishRequest x, PublishRequest y) => count < MaxItems
+                && (x.Name, x.MustExist) == (y.Name, y.MustExist)
+                && Equals(x.Fence, y.Fence),
+            _ => first.Equals(other),
+        };
+
+    public static IMessage Merge(List<IMessage> payloads)
+    {
+        switch (payloads[0])
+        {
+            case NextRequest { HasIdempotencyKey: true } next:
+                var keys = payloads.ConvertAll(static payload => ((NextRequest)payload).IdempotencyKey);
+                return new NextForKeysRequest
+                {
+                    Name = next.Name,
+                    MustExist = next.MustExist,
+                    IdempotencyKeys = { keys },
+                };
+            case PublishRequest publish:
+                var messages = payloads.ConvertAll(static payload => ((PublishRequest)payload).Messages[0]);
+                return new PublishRequest
+                {
+                    Name = publish.Name,
+                    MustExist = publish.MustExist,
+                    Fence = publish.Fence,
+                    Messages = { messages },
+                };
+            default:
+                return new NextRequest((NextRequest)payloads[0]) { Count = (uint)payloads.Count };
+        }
+    }
+}
