@@ -10,7 +10,7 @@ namespace Ordo.Client.Requests;
 internal delegate TResult ResultReader<out TResult>(ResponseItem response, int? indexInGroup);
 
 /// <summary>A pooled request that also backs the <see cref="ValueTask{TResult}"/> that its caller awaits.</summary>
-internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource<TResult>
+internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource<TResult>, IThreadPoolWorkItem
 {
     private static readonly RequestPool<TResult> Pool = new();
 
@@ -37,7 +37,17 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
 
     public override void StoreResult(ResponseItem response) => _result = ReadResult(response, IndexInGroup);
 
-    public override void DeliverResult() => SetResult(_result!);
+    /// <remarks>
+    /// The completion source would queue the caller on this thread's local queue. Another thread would then start the
+    /// send loop from the global queue before most callers have resumed, and the next batch would be small.
+    /// </remarks>
+    public override void DeliverResult() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        _completionSource.RunContinuationsAsynchronously = false;
+        SetResult(_result!);
+    }
 
     public void SetResult(TResult result)
     {
@@ -109,6 +119,7 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
             if (_outcomeSourceAfterCancel is null)
             {
                 _completionSource.Reset();
+                _completionSource.RunContinuationsAsynchronously = true;
                 _result = default;
                 ClearReferences();
                 Pool.Return(this);
