@@ -31,11 +31,7 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
     )
     {
         var settings = InProcessTransport.CreateClientSettings(timeout, ClientClock.Default);
-        settings = settings with
-        {
-            RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 },
-            MergeRequests = false,
-        };
+        settings = settings with { RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 }, MergeRequests = false };
         return new OrdoClient(settings, new FaultInjectingTransport(transport, faults))
         {
             Replicas = { IsUnderTest = true },

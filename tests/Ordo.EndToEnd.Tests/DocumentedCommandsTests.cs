@@ -98,6 +98,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData("compare --quick", "--seconds 0.1", "No ID was lost")]
     [InlineData("compare --growth", "--seconds 1", "The time is up")]
     [InlineData("compare --json", "--rounds 2 --seconds 0.1", "\"ratio\":1,")]
+    [InlineData("stages", "--keys 1000", "apply the entry")]
     [InlineData("lock-takeover", "--takeovers 1", "shutdown request")]
     [InlineData("failover", "--rounds 1", "frozen")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]

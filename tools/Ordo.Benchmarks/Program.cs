@@ -32,6 +32,7 @@ try
     return OrdoProgram.Run(
         args,
         ("compare", CompareCommand.Create),
+        ("stages", StagesBench.CreateCommand),
         ("scale", ScalingBench.CreateCommand),
         ("failover", FailoverBench.CreateCommand),
         (InvoiceBench.CommandName, InvoiceBench.CreateCommand),

@@ -17,7 +17,13 @@ namespace Ordo.Client.Requests;
 /// </remarks>
 /// <param name="Payload">The request of the item. It never changes.</param>
 /// <param name="PayloadBytes">An upper bound for its encoded size.</param>
-internal readonly record struct RequestGroup(ulong FirstNumber, ulong LastNumber, ulong Nonce, IMessage Payload, int PayloadBytes)
+internal readonly record struct RequestGroup(
+    ulong FirstNumber,
+    ulong LastNumber,
+    ulong Nonce,
+    IMessage Payload,
+    int PayloadBytes
+)
 {
     public bool IsMerged => LastNumber > FirstNumber;
 }

@@ -192,10 +192,27 @@ internal sealed class FakeCluster
         item.RequestCase switch
         {
             RequestItem.RequestOneofCase.Next => IssueIds(item.Next),
+            RequestItem.RequestOneofCase.NextForKeys => IssueIdsForKeys(item.NextForKeys),
             RequestItem.RequestOneofCase.AcquireLock => new() { AcquireLock = new() { Token = ++_lastToken } },
             RequestItem.RequestOneofCase.ReleaseLock => new() { ReleaseLock = new() },
             _ => throw new NotSupportedException($"The fake cluster does not support {item.RequestCase}."),
         };
+
+    /// <summary>Serves every key except the last one, which the client must therefore send again.</summary>
+    private ResponseItem IssueIdsForKeys(NextForKeysRequest request)
+    {
+        var count = request.IdempotencyKeys.Count - 1;
+        var ids = IssueIds(new NextRequest { Name = request.Name, Count = (uint)count }).Next;
+        return new()
+        {
+            NextForKeys = new()
+            {
+                IssuedKeys = (1UL << count) - 1,
+                First = ids.First,
+                Step = 1,
+            },
+        };
+    }
 
     private ResponseItem IssueIds(NextRequest request)
     {

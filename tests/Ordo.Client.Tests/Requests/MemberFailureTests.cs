@@ -30,7 +30,7 @@ public sealed class MemberFailureTests
         }
 
         var orders = harness.Client.GetSequence("orders");
-        var calls = Enumerable.Range(0, 300).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask()).ToList();
+        var calls = Enumerable.Range(0, 300).Select(_ => orders.NextUnmergedAsync()).ToList();
         if (behavior is NextIdRequestHandling.ApplyWithoutReply or NextIdRequestHandling.Drop)
         {
             await Wait.UntilTrueAsync(() => harness.Client.SessionStream.PendingRequestCount == 10);

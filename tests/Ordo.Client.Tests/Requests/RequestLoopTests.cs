@@ -117,7 +117,7 @@ public sealed class RequestLoopTests
         };
         var orders = harness.Client.GetSequence("orders");
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
-            [.. Enumerable.Range(0, RetriedCount).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask())]
+            [.. Enumerable.Range(0, RetriedCount).Select(_ => orders.NextUnmergedAsync())]
         );
         Assert.Equal(
             Enumerable.Range(1, RetriedCount).Select(id => (long)id),

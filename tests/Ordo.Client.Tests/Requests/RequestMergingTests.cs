@@ -22,7 +22,9 @@ public sealed class RequestMergingTests : IAsyncLifetime
         _harness = await ClientHarness.StartAsync();
         Member.BeforeUnaryCallHook = _ => _mayConnect.Task;
         Member.OnNextIdRequestReceived = item =>
-            _receivedItems.Enqueue((item.RequestNumber, Math.Max(item.Next.Count, 1)));
+            _receivedItems.Enqueue(
+                (item.RequestNumber, Math.Max(item.Next?.Count ?? (uint)item.NextForKeys.IdempotencyKeys.Count, 1))
+            );
     }
 
     public ValueTask DisposeAsync() => _harness.DisposeAsync();
@@ -73,6 +75,21 @@ public sealed class RequestMergingTests : IAsyncLifetime
 
         Assert.Equal([1, 2, 3], (await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order());
         Assert.Equal(3, _harness.Cluster.GetIssuedIdCount("orders"));
+    }
+
+    [Theory]
+    [InlineData(NextIdRequestHandling.ApplyAndDisconnect)]
+    [InlineData(NextIdRequestHandling.ApplyAndReplyOutcomeUnknown)]
+    internal async Task Key_without_an_ID_is_sent_again_with_a_new_number(NextIdRequestHandling firstAttempt)
+    {
+        HandleFirstItem(firstAttempt);
+        var calls = Enumerable.Range(0, 3).Select(key => Orders.NextAsync($"{key}").AsTask()).ToList();
+        _mayConnect.SetResult();
+
+        var ids = await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls));
+
+        Assert.Equal([1, 2, 3], ids);
+        Assert.Equal([(3UL, 3U), (3UL, 3U), (4UL, 1U)], _receivedItems);
     }
 
     [Theory]

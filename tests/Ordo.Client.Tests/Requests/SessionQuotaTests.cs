@@ -186,11 +186,10 @@ public sealed class SessionQuotaTests
         await Wait.UntilTrueAsync(() => member is { Cluster.OpenSessionCount: 0, OpenConnectionCount: 0 });
     }
 
-    /// <summary>Starts calls with idempotency keys, which the client does not merge.</summary>
     private static List<Task<long>> StartCalls(ClientHarness harness, int count)
     {
         var orders = harness.Client.GetSequence("orders");
-        return [.. Enumerable.Range(1, count).Select(n => orders.NextAsync(idempotencyKey: $"k{n}").AsTask())];
+        return [.. Enumerable.Range(1, count).Select(_ => orders.NextUnmergedAsync())];
     }
 
     private static void AssertConsecutive(long[] ids) =>

@@ -201,6 +201,11 @@ internal static class CommandGenerators
                 random.NextBool(0.5) ? random.NextInRange(0, CommandCodec.MaxUnixTimeMs) : null,
                 random.NextBool(0.5) ? random.NextBool(0.5) : null
             ),
+            25 => new NextIdsForKeysCommand(
+                NextName(random),
+                [.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => NextIdempotencyKey(random))],
+                random.NextBool(0.5)
+            ),
             _ => new PublishCommand(
                 NextName(random),
                 [

@@ -99,6 +99,12 @@ public abstract class HistoryStoreTests : IDisposable
                 AssertMatches(table, reader => reader.ReadAll(table));
                 var keys = Enumerable.Range(0, 50).Select(_ => NextKey()).ToList();
                 AssertMatches(table, reader => keys.Select(key => reader.Find(table, key)).OfType<HistoryItem>());
+                AssertMatches(table, reader =>
+                {
+                    var present = reader.FindPresent(table, [.. keys]);
+                    var presentKeys = keys.Where((_, index) => (present & (1UL << index)) != 0);
+                    return presentKeys.Select(key => reader.Find(table, key)).OfType<HistoryItem>();
+                });
                 AssertMatches(HistoryTable.Records, reader =>
                     reader.Scan(HistoryTable.Records, keys[0], isDescending: false)
                 );
@@ -255,6 +261,11 @@ public abstract class HistoryStoreTests : IDisposable
         {
             Restart();
             Store.Find(HistoryTable.PermanentKeys, key);
+        });
+        Assert.Throws<HistoryReadException>(() =>
+        {
+            Restart();
+            Store.FindPresent(HistoryTable.PermanentKeys, [default, key, key]);
         });
     }
 

@@ -115,14 +115,22 @@ public sealed class ClientHistoryCheckerTests
     public void Detects_a_command_applied_twice_or_out_of_order()
     {
         var checker = new ExactlyOnceChecker();
-        checker.OnCommandApplied(CreateCommandExecution(1, NextIdsWithoutIdempotencyKey, 1, 1, commandNumber: 1));
-        AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnCommandApplied(CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 1))
+        checker.CheckCommandNumberIsConsecutive(
+            CreateCommandExecution(1, NextIdsWithoutIdempotencyKey, 1, 1, commandNumber: 1)
         );
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnCommandApplied(CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 3))
+            checker.CheckCommandNumberIsConsecutive(
+                CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 1)
+            )
         );
-        checker.OnCommandApplied(CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 2));
+        AssertViolation(nameof(ExactlyOnceChecker), () =>
+            checker.CheckCommandNumberIsConsecutive(
+                CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 3)
+            )
+        );
+        checker.CheckCommandNumberIsConsecutive(
+            CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 2, 2, commandNumber: 2)
+        );
     }
 
     [Fact]

@@ -15,4 +15,32 @@ internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope
     /// </summary>
     public bool IssuesNewIds =>
         Envelope.Command is NextIdsCommand && Result is { Status: CommandStatus.Ok, IsReplayed: false };
+
+    /// <summary>Returns the equivalent executions for single keys, or only this one for any other command.</summary>
+    /// <param name="state">The state after the command.</param>
+    public IEnumerable<CommandExecution> SplitByKey(IStateView state)
+    {
+        if (
+            Envelope.Command is not NextIdsForKeysCommand command
+            || Result is not { Payload: IdsForKeys ids, IsReplayed: false }
+        )
+        {
+            yield return this;
+            yield break;
+        }
+
+        foreach (var (index, key) in command.Keys.Where((_, i) => (ids.IssuedKeys & (1UL << i)) != 0).Index())
+        {
+            var id = ids.FirstId + (index * ids.Step);
+            state.Sequences.TryGetIdempotencyKeyInfo(command.Name, key, state.ClusterTimeMs, out var stored);
+            yield return this with
+            {
+                Envelope = Envelope with
+                {
+                    Command = new NextIdsCommand(command.Name, 1, command.CreateIfMissing, key),
+                },
+                Result = CommandResult.Ok(new IssuedIds(id, id, ids.Step, stored.ExpiresAtMs)),
+            };
+        }
+    }
 }

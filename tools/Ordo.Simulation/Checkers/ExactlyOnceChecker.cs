@@ -73,7 +73,6 @@ internal sealed class ExactlyOnceChecker
 
     public void OnCommandApplied(CommandExecution execution)
     {
-        CheckCommandNumberIsConsecutive(execution);
         var envelope = execution.Envelope;
         if (envelope.SessionRequestId is { } session)
         {

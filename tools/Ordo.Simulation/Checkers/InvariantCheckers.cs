@@ -257,12 +257,20 @@ internal sealed class InvariantCheckers
         BudgetChecker.OnCommandApplied(execution, memoryBefore, quotas.Memory.UsedBytes, quotas.Memory.Bytes);
         BudgetChecker.OnCommandApplied(execution, diskBefore, quotas.Disk.UsedBytes, quotas.Disk.Bytes);
         CheckBudgetProposer(envelope);
+        ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
+        foreach (var request in execution.SplitByKey(_referenceState))
+        {
+            CheckResult(request);
+        }
+    }
+
+    private void CheckResult(CommandExecution execution)
+    {
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
             // This command was generated at random. Skip the checkers below, because they cannot predict the results of
             // random commands.
-            ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
             return;
         }
 

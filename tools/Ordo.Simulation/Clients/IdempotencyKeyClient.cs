@@ -52,11 +52,29 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     private void StartRequest(Command command)
     {
         var request = new Request(command, World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition);
+        if (command is NextIdsCommand { Count: 1 } next && Random.NextBool(0.5))
+        {
+            SendMerged(request, next);
+        }
+
         SendAttempt(request);
         if (Random.NextBool(0.1))
         {
             SendAttempt(request);
         }
+    }
+
+    /// <summary>Races the request with a command that has its key twice, a used key and a new one.</summary>
+    private void SendMerged(Request request, NextIdsCommand next)
+    {
+        var key = next.IdempotencyKey!;
+        var used = _completedCommands.OfType<NextIdsCommand>().LastOrDefault(other => other.Name == next.Name);
+        var merged = new NextIdsForKeysCommand(next.Name, [used?.IdempotencyKey ?? key, key, key, $"{key}-other"]);
+        request.MayHaveBeenApplied = true;
+        request.AttemptsInFlight++;
+        SendCommand(PickHost(), merged, sessionRequestId: null, (_, _, _) =>
+            OnAttemptCompleted(request, AttemptOutcome.Unavailable, result: default)
+        );
     }
 
     private void SendAttempt(Request request)

@@ -61,6 +61,10 @@ internal sealed partial class CommandGenerator
                 CreateIfMissing: _random.NextBool(0.8),
                 PickOptionalIdempotencyKey()
             )),
+            (2, _ => new NextIdsForKeysCommand(
+                PickPlainSequenceName(),
+                [PickIdempotencyKey(_random), PickIdempotencyKey(_random), PickIdempotencyKey(_random)]
+            )),
             (2, _ => GenerateCreateSequence()),
             (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName(), Purge: _random.NextBool(0.5))),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),

@@ -83,7 +83,11 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
         item switch
         {
             { Next: { } next } => SequenceOperations.ToNextCommand(next).WithFence(next.Fence),
-            { NextForKeys: { } keyed } => new NextIdsForKeysCommand(keyed.Name, keyed.IdempotencyKeys, !keyed.MustExist),
+            { NextForKeys: { } keyed } => new NextIdsForKeysCommand(
+                keyed.Name,
+                keyed.IdempotencyKeys,
+                !keyed.MustExist
+            ),
             { Publish: { } publish } => MessageOperations.Publish.ToCommand(publish).WithFence(publish.Fence),
             { AcquireLock: { } acquire } => LockOperations.ToAcquireCommand(acquire).WithFence(acquire.Fence),
             _ => LockOperations.Release.ToCommand(item.ReleaseLock).WithFence(item.ReleaseLock.Fence),

@@ -68,7 +68,16 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         var keyCount = key is null ? 0 : 1;
-        if (!TryPrepareIssue(command.TargetName, ref sequence, request.CreateIfMissing, keyCount, context, out var rejection))
+        if (
+            !TryPrepareIssue(
+                command.TargetName,
+                ref sequence,
+                request.CreateIfMissing,
+                keyCount,
+                context,
+                out var rejection
+            )
+        )
         {
             return rejection;
         }

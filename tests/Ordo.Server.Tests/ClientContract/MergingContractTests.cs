@@ -1,0 +1,84 @@
+using System.Text;
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+#pragma warning disable xUnit1051 // The client has its own timeout.
+
+/// <summary>The client merges the calls that wait for its first connection, but each keeps its own result.</summary>
+[Kind(TestKind.RealTime)]
+public sealed class MergingContractTests : IAsyncLifetime
+{
+    private readonly ClientContractFixture _clients = new();
+
+    public ValueTask InitializeAsync() => _clients.InitializeAsync();
+
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Each_key_gets_one_ID_in_the_order_of_the_calls(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        await orders.CreateAsync(new SequenceOptions { Start = 0, Step = 10 });
+        var range = orders.NextRangeAsync(2, "range").AsTask();
+
+        // Each key is sent twice in a row, and again after the client's window has filled up.
+        var keys = Enumerable.Range(0, 3000).Select(index => index / 2 % 1000).ToList();
+        var before = keys[..5].ConvertAll(key => orders.NextAsync($"{key}").AsTask());
+        var reused = orders.NextAsync("range").AsTask();
+        var after = keys[5..].ConvertAll(key => orders.NextAsync($"{key}").AsTask());
+
+        Assert.Equal(keys.Select(key => 20L + (10 * key)), await Task.WhenAll(before.Concat(after)));
+        Assert.Equal(0, (await range).First);
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => reused);
+        Assert.Equal(OrdoErrorCode.KeyReused, rejection.ErrorCode);
+        Assert.Equal(10_020, await orders.NextAsync());
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Each_key_of_an_unknown_sequence_is_rejected(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders", mustExist: true);
+
+        var calls = Enumerable.Range(0, 100).Select(key => orders.NextAsync($"{key}").AsTask()).ToList();
+
+        foreach (var call in calls)
+        {
+            var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => call);
+            Assert.Equal(OrdoErrorCode.SequenceNotFound, rejection.ErrorCode);
+        }
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Each_message_gets_its_own_offset_in_its_own_topic(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        ITopic[] topics = [client.GetTopic("a"), client.GetTopic("b")];
+
+        var offsets = await Task.WhenAll(Enumerable.Range(0, 400).Select(PublishAsync));
+
+        Assert.Equal(Enumerable.Range(0, 400).Select(index => (index % 200) + 1L), offsets);
+        var texts = await topics[1]
+            .WatchAsync(new TopicCursor(1))
+            .Take(200)
+            .Select(message => message.Text)
+            .ToListAsync();
+        Assert.Equal(Enumerable.Range(200, 200).Select(index => $"{index}"), texts);
+
+        async Task<long> PublishAsync(int index)
+        {
+            var (topic, message) = (topics[index / 200], new NewMessage(Encoding.UTF8.GetBytes($"{index}")));
+            if (int.IsEvenInteger(index))
+            {
+                return await topic.PublishAsync(message);
+            }
+
+            var range = await topic.PublishAsync([message]);
+            Assert.Equal(1, range.Count);
+            return range.First;
+        }
+    }
+}
