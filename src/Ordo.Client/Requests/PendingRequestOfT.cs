@@ -45,7 +45,8 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
 
     void IThreadPoolWorkItem.Execute()
     {
-        _completionSource.RunContinuationsAsynchronously = false;
+        // A canceled caller is resumed by the canceling thread, which must not run its code.
+        _completionSource.RunContinuationsAsynchronously = _outcomeSourceAfterCancel is not null;
         SetResult(_result!);
     }
 

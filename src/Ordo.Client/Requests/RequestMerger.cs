@@ -9,7 +9,8 @@ internal static class RequestMerger
     /// <summary>The most idempotency keys or messages of a group. A member accepts no more keys.</summary>
     private const int MaxItems = 64;
 
-    private const int MaxPublishBytes = 1024;
+    /// <summary>A member batches only small items, so a group of two or three messages must still be small.</summary>
+    private const int MaxPublishBytes = 256;
 
     /// <summary>Whether a request is for one ID or one small message, and has no condition of its own.</summary>
     public static bool IsMergeable(IMessage payload, int payloadBytes) =>

@@ -13,7 +13,7 @@ internal sealed partial class SessionStream
 {
     private const int MaxBacklogCount = 1_000_000;
 
-    /// <summary>The requests that have no number yet, oldest first. It is empty unless the window is full.</summary>
+    /// <summary>The requests that wait for a number, oldest first. It is empty unless the window is full.</summary>
     private readonly LinkedList<PendingRequest> _backlog = [];
 
     /// <summary>How many requests may be sent, counted from the oldest pending one.</summary>

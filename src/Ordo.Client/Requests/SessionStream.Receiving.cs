@@ -8,6 +8,9 @@ namespace Ordo.Client.Requests;
 internal sealed partial class SessionStream
 {
     private readonly Queue<(PendingRequest Request, Exception? Failure)> _undeliveredOutcomes = new();
+
+    /// <summary>The requests whose groups the current reply frame has completed without them, such as known keys.</summary>
+    private readonly Stack<PendingRequest> _unservedRequests = new();
     private int _openSessionRetryCount;
     private int _lostSessionCountSinceProgress;
 
@@ -272,7 +275,9 @@ internal sealed partial class SessionStream
             }
 
             _outcomeCountInLastReplyFrame = _undeliveredOutcomes.Count;
-            RecordProgress(_undeliveredOutcomes.Count);
+            var answeredCount = _undeliveredOutcomes.Count + _unservedRequests.Count;
+            RequeueUnservedRequests();
+            RecordProgress(answeredCount);
 
             // Before it follows the client to the leader, the stream stops sending and awaits its replies. New requests
             // could otherwise overtake those that the follower is still forwarding.
@@ -320,7 +325,8 @@ internal sealed partial class SessionStream
     {
         if (item.NextForKeys is { } keyed && (keyed.IssuedKeys & (1UL << request.IndexInGroup!.Value)) == 0)
         {
-            SendAgainSeparately(request);
+            RemoveRequest(request);
+            _unservedRequests.Push(request);
         }
         else if (item.Problem is null)
         {
@@ -335,17 +341,18 @@ internal sealed partial class SessionStream
         }
     }
 
-    /// <summary>Handles a request whose group was executed without it, for example because its key is known.</summary>
-    /// <remarks>It needs a new number, because the session has stored the group's response.</remarks>
-    private void SendAgainSeparately(PendingRequest request)
+    /// <summary>Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.</summary>
+    /// <remarks>They need new numbers, because the session has stored the responses of their groups.</remarks>
+    private void RequeueUnservedRequests()
     {
-        RemoveRequest(request);
-        request.Outcome = default;
-        request.IsMergeable = false;
-        request.WasSent = false;
-        request.IsHeldBack = true;
-        request.BacklogNode = _backlog.AddLast(request);
-        RefillWindow();
+        while (_unservedRequests.TryPop(out var request))
+        {
+            request.Outcome = default;
+            request.IsMergeable = false;
+            request.WasSent = false;
+            request.IsHeldBack = true;
+            request.BacklogNode = _backlog.AddFirst(request);
+        }
     }
 
     /// <summary>Returns why the request fails, or null if it stays pending.</summary>

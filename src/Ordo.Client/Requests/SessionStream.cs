@@ -102,7 +102,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         bool runInline;
         lock (_lock)
         {
-            if (_isClosed || _backlog.Count == MaxBacklogCount)
+            if (_isClosed || _backlog.Count >= MaxBacklogCount)
             {
                 return false;
             }

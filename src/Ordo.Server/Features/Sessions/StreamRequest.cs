@@ -73,7 +73,8 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
             { Publish: { } publish } => BytesPerItem
                 + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
                 + MessageOperations.EstimateObjectBytes(publish),
-            { NextForKeys: { } keyed } => BytesPerItem * (1L + keyed.IdempotencyKeys.Count),
+            { NextForKeys: { } keyed } => BytesPerItem
+                * Math.Clamp(keyed.IdempotencyKeys.Count, 1, NextIdsForKeysCommand.MaxKeys),
             { Next: { HasDate: true } next } => BytesPerItem
                 + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
             _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),

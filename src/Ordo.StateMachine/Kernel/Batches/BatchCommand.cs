@@ -14,7 +14,7 @@ public sealed record BatchCommand(IReadOnlyList<BatchItem> Items) : Command
     /// <summary>The most commands in a batch. A member applies them in one step, so this must be quick.</summary>
     public const int MaxItems = 64;
 
-    /// <summary>The most messages or document numbers of a command that is still batched.</summary>
+    /// <summary>The most messages, keys or document numbers of a command that is still batched.</summary>
     internal const int MaxRecordsPerItem = 16;
 
     /// <summary>The largest total size of the messages of a command that is still batched.</summary>

@@ -20,7 +20,9 @@ public sealed record NextIdsForKeysCommand(string Name, IReadOnlyList<string> Ke
     public override string TargetName => Name;
 
     internal static CommandDefinition<NextIdsForKeysCommand> Definition { get; } =
-        new(kind: 11, Permission.Write, Read) { ValidateInPlace = IsValid };
+        new(kind: 11, Permission.Write, Read) { ValidateInPlace = IsValid, IsBatchable = true };
+
+    public override bool FitsInBatch => Keys.Count <= BatchCommand.MaxRecordsPerItem;
 
     public override string? Validate() =>
         Keys.Count is < 1 or > MaxKeys
@@ -30,7 +32,7 @@ public sealed record NextIdsForKeysCommand(string Name, IReadOnlyList<string> Ke
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("keys", string.Join(' ', Keys))];
 
-    public override long EstimateWork(IStateView state) => CommandWork.Simple + (Keys.Count * CommandWork.PerItem);
+    public override long EstimateWork(IStateView state) => Keys.Count * CommandWork.Simple;
 
     /// <summary>Reads the fields of a valid command without allocating.</summary>
     /// <returns>The part of <paramref name="buffer"/> that holds the digests of the keys.</returns>
