@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Diagnostics;
 using Google.Protobuf;
 using Ordo.Cli.Bench;
