@@ -188,7 +188,7 @@ internal sealed class Caller
 
         var error = await CheckPermissionCatchingUpIfDeniedAsync(permission, name);
 
-        // An expired token is no guess, and its client must learn that it needs a new one.
+        // An expired token was not guessed, and its client must learn that it needs a new one.
         return isThrottled && error?.Code == OrdoErrorCode.Unauthenticated && error != VerifiedJwt.ExpiredError
             ? AuthenticationThrottle.TooManyFailuresError
             : error;

@@ -277,6 +277,7 @@ public sealed class BatchTests
         return
         [
             new NextIdsCommand(text, SequenceRules.MaxIdsPerCommand, IdempotencyKey: text),
+            new NextIdsForKeysCommand(text, [.. Enumerable.Repeat(text, Count)]),
             new IssueNumbersCommand(text, Date, Count, text) { Series = new string('X', SeriesRules.MaxLength) },
             CreatePublish(Count, BatchCommand.MaxPayloadBytesPerItem / Count) with
             {

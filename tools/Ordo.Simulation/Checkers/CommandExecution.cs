@@ -16,7 +16,7 @@ internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope
     public bool IssuesNewIds =>
         Envelope.Command is NextIdsCommand && Result is { Status: CommandStatus.Ok, IsReplayed: false };
 
-    /// <summary>Returns the equivalent executions for single keys, or only this one for any other command.</summary>
+    /// <summary>Returns an equivalent execution for each key that a merged command has served.</summary>
     /// <param name="state">The state after the command.</param>
     public IEnumerable<CommandExecution> SplitByKey(IStateView state)
     {
@@ -25,7 +25,6 @@ internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope
             || Result is not { Payload: IdsForKeys ids, IsReplayed: false }
         )
         {
-            yield return this;
             yield break;
         }
 

@@ -258,6 +258,7 @@ internal sealed class InvariantCheckers
         BudgetChecker.OnCommandApplied(execution, diskBefore, quotas.Disk.UsedBytes, quotas.Disk.Bytes);
         CheckBudgetProposer(envelope);
         ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
+        CheckResult(execution);
         foreach (var request in execution.SplitByKey(_referenceState))
         {
             CheckResult(request);

@@ -52,7 +52,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     private void StartRequest(Command command)
     {
         var request = new Request(command, World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition);
-        if (command is NextIdsCommand { Count: 1 } next && Random.NextBool(0.5))
+        if (command is NextIdsCommand { Count: 1 } next && World.Profile.HasBatches && _generatedKeyCount % 2 == 0)
         {
             SendMerged(request, next);
         }
