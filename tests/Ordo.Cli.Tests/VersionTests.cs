@@ -1,24 +1,16 @@
-using System.Xml.Linq;
-using Ordo.Primitives;
-
 namespace Ordo.Cli.Tests;
 
-/// <summary>The product version comes from <c>Directory.Build.props</c>.</summary>
 public sealed class VersionTests
 {
     [Fact]
-    public async Task Version_option_prints_the_repository_version()
+    public async Task Build_from_source_reports_the_newest_version_of_the_changelog()
     {
-        Assert.Equal(
-            [ProductVersion.InformationalVersion],
-            (await TestChildProcess.RunOrdoAsync("/", "--version")).AssertSuccess()
-        );
-        var versionPrefix = XDocument
-            .Load(Path.Combine(Repository.Root, "Directory.Build.props"))
-            .Descendants("VersionPrefix")
-            .Single()
-            .Value;
+        var heading = File.ReadLines(Repository.GetFullPath("CHANGELOG.md"))
+            .First(line => line.StartsWith("## ", StringComparison.Ordinal));
+
+        var version = Assert.Single((await TestChildProcess.RunOrdoAsync("/", "--version")).AssertSuccess());
+
         // A build from a Git checkout appends "+" and the commit hash.
-        Assert.Equal(versionPrefix, ProductVersion.InformationalVersion.Split('+')[0]);
+        Assert.Equal(heading.Split(' ')[1], version.Split('+')[0]);
     }
 }

@@ -4,7 +4,7 @@ namespace Ordo.EndToEnd.Tests;
 [Kind(TestKind.Deterministic)]
 public sealed class VersionScriptTests : IDisposable
 {
-    private const string UntaggedVersion = "0.7.0";
+    private const string UntaggedVersion = "0.7.0-rc.1";
 
     private readonly TemporaryFolder _folder = new();
 
@@ -12,7 +12,7 @@ public sealed class VersionScriptTests : IDisposable
     {
         Directory.CreateDirectory(_folder["source/eng"]);
         File.Copy(Repository.GetFullPath("eng/version"), _folder["source/eng/version"]);
-        File.WriteAllText(_folder["source/Directory.Build.props"], $"<VersionPrefix>{UntaggedVersion}</VersionPrefix>");
+        File.WriteAllText(_folder["source/Directory.Build.props"], $"<Version>{UntaggedVersion}</Version>");
     }
 
     public void Dispose() => _folder.Dispose();

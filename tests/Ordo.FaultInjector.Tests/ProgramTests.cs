@@ -26,6 +26,11 @@ public sealed class ProgramTests
     public Task Run_finds_no_violation(string backend, int seconds) =>
         AssertSucceedsAsync(CreateOptions(backend, seconds));
 
+    [Fact]
+    [Part(TestPart.Faults)]
+    [Kind(TestKind.Exclusive)]
+    public Task Short_soak_finds_no_violation() => AssertSucceedsAsync(["--soak", .. CreateOptions("raft", 60)]);
+
     [Theory]
     [InlineData("raft", 180)]
     [InlineData("etcd", 90)]

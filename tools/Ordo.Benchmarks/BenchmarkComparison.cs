@@ -102,7 +102,7 @@ internal static class BenchmarkComparison
     /// ratios. Runs in the same round see similar background load. These ratios are therefore less noisy than a
     /// comparison of the median runs.
     /// </summary>
-    public static string FormatThroughputRatioQuartiles(
+    private static string FormatThroughputRatioQuartiles(
         IReadOnlyList<LoadResult> runs,
         IReadOnlyList<LoadResult> baseline
     )

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -42,7 +41,7 @@ internal sealed class FailoverBench(TemporaryCluster cluster)
                     directory.Path,
                     members: 3,
                     stop,
-                    executable: OrdoEnsemble.Executable
+                    executable: BenchmarkCommands.OrdoExecutable
                 );
                 await new FailoverBench(cluster).RunAsync((int)(parsed.GetValue(rounds) ?? 20), stop);
             })
@@ -88,7 +87,7 @@ internal sealed class FailoverBench(TemporaryCluster cluster)
             }
         }
 
-        ReportHeader.Write([$"ordo {await ReportHeader.GetOrdoVersionAsync(OrdoEnsemble.Executable)}"]);
+        ReportHeader.Write([$"ordo {await ReportHeader.GetOrdoVersionAsync(BenchmarkCommands.OrdoExecutable)}"]);
         var table = new TextTable("leader", "client's endpoints", "median ms", "shortest ms", "longest ms");
         foreach (var waits in _waits.GroupBy(wait => (wait.Fault, wait.Endpoints), wait => wait.Milliseconds))
         {

@@ -6,9 +6,6 @@ namespace Ordo.Benchmarks;
 
 internal enum ProcessMetric
 {
-    /// <summary>The size of the heap after a full collection. A member's own heap metric includes garbage.</summary>
-    LiveBytes,
-
     /// <summary>The CPU time so far. Linux reports that of another process only in steps of 10 ms.</summary>
     CpuMicroseconds,
 
@@ -61,7 +58,6 @@ internal static class ProcessProbe
     private static long Measure(ProcessMetric metric) =>
         metric switch
         {
-            ProcessMetric.LiveBytes => GC.GetTotalMemory(forceFullCollection: true),
             ProcessMetric.CpuMicroseconds => (long)Environment.CpuUsage.TotalTime.TotalMicroseconds,
             ProcessMetric.Messages => MessageCounter.Count,
             _ => throw new UnreachableException($"Unknown metric {metric}."),

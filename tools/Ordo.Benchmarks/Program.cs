@@ -4,15 +4,10 @@ using Ordo.Benchmarks.Comparison;
 using Ordo.Benchmarks.Invoices;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Scaling;
-using Ordo.Benchmarks.Systems.Broker;
 using Ordo.Benchmarks.Systems.Chord;
-using Ordo.Benchmarks.Systems.FileSystem;
 using Ordo.Benchmarks.Systems.Olympics;
 using Ordo.Benchmarks.Systems.PrimarySequencer;
-using Ordo.Benchmarks.Systems.Primes;
 using Ordo.Benchmarks.Systems.Sequencer;
-using Ordo.Benchmarks.Systems.Transfer;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli;
 using Ordo.CommandLine;
 using Ordo.Systems;
@@ -37,21 +32,12 @@ try
         ("failover", FailoverBench.CreateCommand),
         (InvoiceBench.CommandName, InvoiceBench.CreateCommand),
         ("lock-takeover", TakeoverBench.CreateCommand),
-        ("lease-failover", LeaseFailoverBench.CreateCommand),
-        ("leases", LeaseScaleBench.CreateCommand),
-        ("tree-memory", TreeMemoryBench.CreateCommand),
-        ("tree-watchers", TreeWatchersBench.CreateCommand),
-        ("zookeeper-failover", SessionFailoverBench.CreateCommand),
         (HistoryBench.CommandName, HistoryBench.CreateCommand),
         (BackupBench.CommandName, BackupBench.CreateCommand),
         (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
         (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
         (SequencerBench.CommandName, SequencerBench.CreateCommand),
         (PrimarySequencerBench.CommandName, PrimarySequencerBench.CreateCommand),
-        (FileSystemBench.CommandName, FileSystemBench.CreateCommand),
-        (TransferBench.CommandName, TransferBench.CreateCommand),
-        (PrimesBench.CommandName, PrimesBench.CreateCommand),
-        (BrokerBench.CommandName, BrokerBench.CreateCommand),
         (ChordBench.CommandName, ChordBench.CreateCommand),
         (OlympicsBench.CommandName, OlympicsBench.CreateCommand)
     );

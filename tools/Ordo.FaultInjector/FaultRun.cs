@@ -10,9 +10,6 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
     private const int InitializationTrialCount = 6;
 
-    /// <summary>The time after a round in which the members and the clients must work again.</summary>
-    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
-
     /// <summary>The time for the faults and the operation of a round. An operation can need many restarts.</summary>
     private static readonly TimeSpan RoundLimit = TimeSpan.FromSeconds(180);
 
@@ -23,6 +20,10 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
     /// <summary>The date on new invoices. Ordo takes it from the requests, so it need not match any clock.</summary>
     private DateOnly _today = new(2026, 1, 1);
+
+    /// <summary>The time after a round in which the members and the clients must work again.</summary>
+    /// <remarks>In a soak, a member may have to copy a large state under load.</remarks>
+    private TimeSpan RecoveryLimit => TimeSpan.FromSeconds(options.IsSoak ? 300 : 60);
 
     public RunOptions Options => options;
 
@@ -39,6 +40,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
     public static async Task<bool> ExecuteAsync(RunOptions options)
     {
         var history = new History();
+        var soakStorage = options.IsSoak ? Directory.CreateDirectory(Soak.GetStorageDirectory(options)) : null;
         var cluster = await Cluster.CreateAsync(options, history);
         await using var admin = new HttpApi(cluster, cluster.Admin);
         var run = new FaultRun(options, history, cluster, new HealthProbe(cluster, admin));
@@ -62,6 +64,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
             await run.SaveDataDirectoriesAsync();
         }
 
+        soakStorage?.Delete(recursive: true);
         RunReport.Write(options, history, violations);
         return violations.Count == 0;
     }
@@ -82,15 +85,25 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
         // Even the shortest run must give the checkers something to check.
         await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
+        if (options.IsSoak)
+        {
+            await new Soak(this).RunAsync(() => RunRoundsAsync(Schedule.GenerateSoak(options.Seed, options.Backend)));
+        }
+        else
+        {
+            var upgradeFirst = options.UpgradeFrom is not null;
+            await RunRoundsAsync(Schedule.Generate(options.Seed, options.Backend, options.Only, upgradeFirst));
+        }
+
+        await RunWithinAsync(RecoveryLimit, Workloads!.StopAsync);
+    }
+
+    private async Task RunRoundsAsync(IEnumerable<Round> rounds)
+    {
         var end = history.Now + options.Seconds;
-        var rounds = Schedule.Generate(
-            options.Seed,
-            options.Backend,
-            options.Only,
-            upgradeFirst: options.UpgradeFrom is not null
-        );
         foreach (var (index, round) in rounds.TakeWhile(_ => history.Now < end).Index())
         {
+            var roundInterval = Task.Delay(options.IsSoak ? Soak.RoundInterval : TimeSpan.Zero);
             Console.WriteLine($"{history.Now, 7:F1} s  round {index + 1}, {cluster.Members.Count} members: {round}");
             history.Add(new RoundStart(history.Now, $"{round}"));
             await RunWithinAsync(RoundLimit, deadline => RunRoundAsync(round, deadline));
@@ -104,16 +117,15 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
             history.Add(new Recovery(start, history.Now, Problem: null));
             CleanUpAfterRound();
+            await roundInterval;
         }
-
-        await RunWithinAsync(RecoveryLimit, Workloads!.StopAsync);
     }
 
     /// <summary>Interrupts the initialization of several clusters, and then creates the one for the rounds.</summary>
     private async Task InitializeAsync()
     {
         var random = new Random(options.Seed);
-        if (options.Only.Count == 0 || options.Only.Contains(Initialization.ActionName))
+        if (!options.IsSoak && (options.Only.Count == 0 || options.Only.Contains(Initialization.ActionName)))
         {
             for (var index = 0; index < InitializationTrialCount; index++)
             {

@@ -10,7 +10,11 @@ var seed = RangeOption.Create(
     min: 0,
     max: int.MaxValue
 );
-var seconds = RangeOption.Create("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 1_800);
+var seconds = RangeOption.Create("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 7_200);
+var soak = new Option<bool>("--soak")
+{
+    Description = "Add a heavy load and backups, inject faults only once per minute, and chart the members' resources.",
+};
 var members = RangeOption.Create(
     "--members",
     "The initial number of members.",
@@ -51,6 +55,7 @@ var command = new RootCommand(
 {
     seed,
     seconds,
+    soak,
     backend,
     members,
     only,
@@ -91,6 +96,11 @@ int EnterSandbox(ParseResult arguments)
         return Fail($"Invalid --output '{directory}'. Use a new or empty directory.");
     }
 
+    if (arguments.GetValue(soak) && (arguments.GetResult(only) ?? arguments.GetResult(upgradeFrom)) is not null)
+    {
+        return Fail("A soak has its own schedule. Remove --only and --upgrade-from, or remove --soak.");
+    }
+
     Sandbox.RequirePrerequisites(arguments.GetValue(backend));
 
     // A file that cannot run is a mistake in the options, and must not look like a member that crashes.
@@ -108,6 +118,7 @@ int Run(ParseResult arguments)
     var options = new RunOptions(
         chosenSeed,
         arguments.GetValue(seconds),
+        arguments.GetValue(soak),
         arguments.GetValue(backend),
         arguments.GetValue(members),
         arguments.GetValue(only) ?? [],

@@ -10,6 +10,7 @@ internal enum Backend
 internal sealed record RunOptions(
     int Seed,
     int Seconds,
+    bool IsSoak,
     Backend Backend,
     int MemberCount,
     IReadOnlyList<string> Only,

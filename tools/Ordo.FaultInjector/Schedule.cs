@@ -92,6 +92,22 @@ internal static class Schedule
             (backend == Backend.Etcd || !action.NeedsEtcd) && (only.Count == 0 || only.Contains(action.Name));
     }
 
+    /// <summary>Returns the rounds of a soak. None of their actions has to restart every member.</summary>
+    public static IEnumerable<Round> GenerateSoak(int seed, Backend backend)
+    {
+        const int RoundsPerOperation = 8;
+        string[] faults = [.. Faults.Select(fault => fault.Name).Except(["isolated-restart", "failed-flush"])];
+        string[] operations = ["replace", "delete-file", "rotate-certificates", "etcd-replace"];
+
+        // A member that has lost data needs minutes to copy a large state, so operations are rare and run alone.
+        using var operationRounds = Generate(seed, backend, operations, upgradeFirst: false).GetEnumerator();
+        foreach (var (index, round) in Generate(seed, backend, faults, upgradeFirst: false).Index())
+        {
+            var isOperation = (index + 1) % RoundsPerOperation == 0 && operationRounds.MoveNext();
+            yield return isOperation ? operationRounds.Current : round;
+        }
+    }
+
     /// <summary>
     /// Draws without replacement, and draws each action once before any repeats, which suits short runs.
     /// </summary>

@@ -5,7 +5,7 @@ namespace Ordo.EndToEnd.Tests.Deployment;
 [Kind(TestKind.Exclusive)]
 public sealed class RunbookTests
 {
-    private const string ReleaseArchiveName = "ordo-0.1.0-linux-x64";
+    private const string ReleaseArchiveName = "ordo-1.0.0-rc.1-linux-x64";
 
     [Theory]
     [InlineData("raft")]

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -50,7 +49,7 @@ internal sealed class CapacityCluster : IAsyncDisposable
     )
     {
         var cluster = new CapacityCluster(
-            await TemporaryCluster.StartAsync(directory, members, stop, etcd, OrdoEnsemble.Executable)
+            await TemporaryCluster.StartAsync(directory, members, stop, etcd, BenchmarkCommands.OrdoExecutable)
         );
         var admin = new UserOptions
         {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Ordo.Benchmarks.Comparison;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -64,7 +63,7 @@ internal sealed record HistoryBench(int Members, bool UsesEtcd, long Count, long
 
     private async Task RunAsync(string? dataDirectory, CancellationToken stop)
     {
-        ReportHeader.Write([await ReportHeader.GetOrdoVersionAsync(OrdoEnsemble.Executable)]);
+        ReportHeader.Write([await ReportHeader.GetOrdoVersionAsync(BenchmarkCommands.OrdoExecutable)]);
         CapacityCluster.LimitHeapOfNewMembers(ContainerBytes);
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         await using var etcd = UsesEtcd

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -66,7 +65,7 @@ internal sealed record TopicCapacityBench(
 
     private async Task RunAsync(string? dataDirectory, CancellationToken stop)
     {
-        ReportHeader.Write([await ReportHeader.GetOrdoVersionAsync(OrdoEnsemble.Executable)]);
+        ReportHeader.Write([await ReportHeader.GetOrdoVersionAsync(BenchmarkCommands.OrdoExecutable)]);
         CapacityCluster.LimitHeapOfNewMembers(ContainerBytes);
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         await using var cluster = await CapacityCluster.StartAsync(directory.Path, Members, etcd: null, stop);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.CommandLine;
 
@@ -80,13 +79,13 @@ internal static class CompareCommand
 
     private static ComparedSystem[] CreateSystems() =>
         [
-            new OrdoSystem("ordo", OrdoEnsemble.Executable),
+            new OrdoSystem("ordo", BenchmarkCommands.OrdoExecutable),
             new PostgresSystem("postgresql", standbys: 2),
             new ValkeySystem("valkey", replicas: 2),
             new NatsSystem(),
             new EtcdSystem(),
             new ZooKeeperSystem(),
-            new OrdoSystem("ordo-on-etcd", OrdoEnsemble.Executable, usesEtcd: true),
+            new OrdoSystem("ordo-on-etcd", BenchmarkCommands.OrdoExecutable, usesEtcd: true),
             new PostgresSystem("postgresql-single", standbys: 0),
             new ValkeySystem("valkey-single", replicas: 0),
         ];

@@ -1,4 +1,7 @@
-using Ordo.Benchmarks.Tree;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+using Ordo.TestKit;
 using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Comparison;
@@ -32,8 +35,19 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
-        var ensemble = Own(await ApacheEnsemble.StartAsync(directory, JvmFlags, stop));
-        _leaderPort = ensemble.Ports[await ensemble.FindLeaderIndexAsync(stop)];
+        if (!File.Exists(ApacheZooKeeper.JarPath))
+        {
+            throw new CommandException(
+                "ZooKeeper was not found. Install Debian's package zookeeper, or leave ZooKeeper out of the comparison."
+            );
+        }
+
+        var ports = ClusterFile
+            .Create(ClusterSize, ClusterPorts.FindFreeBasePort(ClusterSize))
+            .Members.Select(member => new ZkPorts(member.ZooKeeperPort, member.PeerPort, Election: member.ApiPort))
+            .ToList();
+        Own(await ApacheZooKeeper.StartAsync(directory, [.. ports], JvmFlags, stop));
+        await Eventually.TrueAsync("ZooKeeper has a leader", () => FindLeaderAsync(ports, stop));
         await SendAsync(await OpenAsync(stop), [ZkRequest.Create(Parent)]);
 
         // The status begins with "Zookeeper version: 3.8.0-COMMIT".
@@ -52,6 +66,21 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
                 _ => keys => LockAsync(session, keys),
             };
         });
+
+    private async Task<bool> FindLeaderAsync(List<ZkPorts> servers, CancellationToken stop)
+    {
+        foreach (var ports in servers)
+        {
+            var status = await ZkConnection.SendCommandAsync(ports.Client, "srvr", cancellationToken: stop);
+            if (status.Contains("Mode: leader", StringComparison.Ordinal))
+            {
+                _leaderPort = ports.Client;
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static async Task<long[]?> NextIdsAsync(ZkConnection session, string[] keys)
     {

@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -45,7 +44,7 @@ internal static class InvoiceBench
             directory.Path,
             3,
             stop,
-            executable: OrdoEnsemble.Executable
+            executable: BenchmarkCommands.OrdoExecutable
         );
         var endpoints = BenchMember.FromCluster(cluster).Select(member => member.ApiAddress.Url);
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [.. endpoints] });

@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks.Locks;
 
-/// <summary>The three members on which a benchmark of locks or leases runs.</summary>
+/// <summary>The three members on which the benchmark of locks runs.</summary>
 internal sealed record LockCluster(TemporaryCluster Processes)
 {
     public const int MemberCount = 3;
@@ -26,11 +26,11 @@ internal sealed record LockCluster(TemporaryCluster Processes)
             BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
-                ProcessProbe.EnableInChildProcesses(directory.Path);
                 await using var processes = await TemporaryCluster.StartAsync(
                     Path.Combine(directory.Path, "ordo"),
                     MemberCount,
-                    stop
+                    stop,
+                    executable: BenchmarkCommands.OrdoExecutable
                 );
                 await run(parsed, new LockCluster(processes), stop);
             })
@@ -41,10 +41,4 @@ internal sealed record LockCluster(TemporaryCluster Processes)
     /// <summary>Creates a client that knows all members.</summary>
     public OrdoClient CreateClient() =>
         ClientFactory.CreateWithSessions(new([.. Members.Select(member => member.ApiAddress)]));
-
-    public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
-    {
-        await using var workload = new OrdoWorkload(Members, idsPerRequest: 1);
-        return await workload.FindLeaderIndexAsync(stop);
-    }
 }

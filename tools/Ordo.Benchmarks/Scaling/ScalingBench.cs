@@ -1,6 +1,5 @@
 using System.Net;
 using Ordo.Benchmarks.Comparison;
-using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -66,7 +65,7 @@ internal sealed class ScalingBench(int rounds, TimeSpan runDuration)
         using var progress = new ProgressLine();
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         var folder = LocalClusterDirectory.OpenOrCreate(directory.Path, size, ClusterPorts.FindFreeBasePort(size));
-        await using var cluster = new TemporaryCluster(folder, OrdoEnsemble.Executable);
+        await using var cluster = new TemporaryCluster(folder, BenchmarkCommands.OrdoExecutable);
         using var relay = new DelayingRelay(
             ListenAddress,
             cluster.Members.SelectMany(member => new[] { member.ApiPort, member.PeerPort })

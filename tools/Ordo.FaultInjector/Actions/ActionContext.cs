@@ -21,16 +21,16 @@ internal sealed record ActionContext(FaultRun Run, Random Random, Task FaultsEnd
         return [.. Random.Shuffled(hosts).OrderByDescending(host => host == preferred)];
     }
 
-    /// <summary>Returns one host, any number of hosts, or all of them.</summary>
+    /// <summary>Returns one host, any number of hosts, or all of them, but never the spared host.</summary>
     public List<Host> PickVictims(bool includeEtcd = false)
     {
-        var hosts = ShuffleHosts(includeEtcd);
+        var hosts = ShuffleHosts(includeEtcd).FindAll(host => host != Cluster.SparedHost);
         return hosts[..Random.Pick(1, 1, Random.Next(1, hosts.Count), hosts.Count)];
     }
 
     public Member PickMember()
     {
-        var host = ShuffleHosts()[0];
+        var host = ShuffleHosts().First(host => host != Cluster.SparedHost);
         return Cluster.Members.Single(member => member.Host == host);
     }
 

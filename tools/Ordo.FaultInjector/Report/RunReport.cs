@@ -53,8 +53,9 @@ internal static class RunReport
         var backend = options.Backend.ToString().ToLowerInvariant();
         var only = options.Only.Count == 0 ? "" : $" --only {string.Join(' ', options.Only)}";
         var upgrade = options.UpgradeFrom is null ? "" : $" --upgrade-from '{options.UpgradeFrom}'";
+        var soak = options.IsSoak ? " --soak" : "";
         return $"./test faults --seed {options.Seed} --seconds {options.Seconds} --backend {backend} "
-            + $"--members {options.MemberCount}{only}{upgrade}";
+            + $"--members {options.MemberCount}{soak}{only}{upgrade}";
     }
 
     private static List<(string Name, double Value)> Summarize(History history)

@@ -18,10 +18,12 @@ internal sealed class Cluster
 
     private const int EtcdServerCount = 3;
 
+    private readonly bool _isSoak;
     private int _lastMemberId;
 
     private Cluster(RunOptions options)
     {
+        _isSoak = options.IsSoak;
         Backend = options.Backend;
         Executable = options.UpgradeFrom ?? options.Executable;
     }
@@ -40,6 +42,9 @@ internal sealed class Cluster
 
     /// <summary>The hosts for Ordo, including those that currently have no member.</summary>
     public List<Host> Hosts { get; } = [];
+
+    /// <summary>In a soak, the host whose member is never killed, so that a slow leak can show.</summary>
+    public Host? SparedHost => _isSoak ? Hosts[0] : null;
 
     public List<Host> EtcdHosts { get; } = [];
 
@@ -77,7 +82,7 @@ internal sealed class Cluster
 
         async Task<Host> CreateHostAsync(string name, string address)
         {
-            var host = await Host.CreateAsync(name, address, history, options.OutputDirectory);
+            var host = await Host.CreateAsync(name, address, history, options);
             cluster.Certificates.TrustOnlyCurrentCa(host);
             cluster.Certificates.Issue(host);
             return host;
@@ -140,12 +145,16 @@ internal sealed class Cluster
                 Ca = host.GetPath("ca.pem"),
             },
             ["access"] = new { AdminToken = Admin.Token },
-            // The lowest allowed values make snapshots, snapshot transfers and new log segments frequent.
-            // They also keep the tail small, so that most retries find their keys in RocksDB.
-            ["storage"] = new { SnapshotIntervalBytes = 65_536, SegmentBytes = 9_437_184 },
             // Members give up before the clients do, so that the checkers see how members classify their failures.
             ["requests"] = new { Deadline = $"{(int)IApi.Timeout.TotalMilliseconds / 2}ms" },
         };
+        if (!_isSoak)
+        {
+            // The lowest allowed values make snapshots, snapshot transfers and new log segments frequent.
+            // They also keep the tail small, so that most retries find their keys in RocksDB.
+            settings["storage"] = new { SnapshotIntervalBytes = 65_536, SegmentBytes = 9_437_184 };
+        }
+
         if (Backend == Backend.Etcd)
         {
             settings["backend"] = "etcd";

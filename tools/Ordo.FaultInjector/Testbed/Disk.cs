@@ -4,22 +4,19 @@ using System.Runtime.InteropServices;
 namespace Ordo.FaultInjector;
 
 /// <summary>An ext4 file system on a loop device. Its methods must not be called concurrently.</summary>
-internal sealed partial class Disk(string directory)
+/// <param name="image">The sparse file that holds the file system.</param>
+/// <param name="size">The size of the file system, such as <c>1G</c>.</param>
+internal sealed partial class Disk(string mountPoint, string image, string size)
 {
-    private const string Size = "1G";
-
-    private readonly string _image = Path.Combine(directory, "disk.img");
-    private readonly string _mountPoint = Path.Combine(directory, "disk");
-
     /// <summary>The data directory of the server, which creates it.</summary>
-    public string DataDirectory => Path.Combine(_mountPoint, "data");
+    public string DataDirectory => Path.Combine(mountPoint, "data");
 
-    private string FillerPath => Path.Combine(_mountPoint, "filler");
+    private string FillerPath => Path.Combine(mountPoint, "filler");
 
     public async Task CreateAsync()
     {
-        Directory.CreateDirectory(_mountPoint);
-        await TestChildProcess.RunCheckedAsync("mkfs.ext4", "-q", "-m", "0", _image, Size);
+        Directory.CreateDirectory(mountPoint);
+        await TestChildProcess.RunCheckedAsync("mkfs.ext4", "-q", "-m", "0", image, size);
         await MountAsync();
         await RemoveFillerAsync();
     }
@@ -33,7 +30,7 @@ internal sealed partial class Disk(string directory)
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         await Retry.UntilSuccessAsync(
             "Unmounting",
-            () => TestChildProcess.RunCheckedAsync("umount", _mountPoint),
+            () => TestChildProcess.RunCheckedAsync("umount", mountPoint),
             timeout.Token
         );
         await MountAsync();
@@ -46,7 +43,7 @@ internal sealed partial class Disk(string directory)
         return TestChildProcess.RunCheckedAsync(
             "sh",
             "-ec",
-            $"LC_ALL=C fallocate --length {Size} {FillerPath} 2>&1 | grep 'No space left'; sync {FillerPath}"
+            $"LC_ALL=C fallocate --length {size} {FillerPath} 2>&1 | grep 'No space left'; sync {FillerPath}"
         );
     }
 
@@ -57,14 +54,14 @@ internal sealed partial class Disk(string directory)
     public async Task EraseAsync()
     {
         await TestChildProcess.RunCheckedAsync("rm", "-rf", DataDirectory);
-        await TestChildProcess.RunCheckedAsync("sync", "--file-system", _mountPoint);
+        await TestChildProcess.RunCheckedAsync("sync", "--file-system", mountPoint);
     }
 
     /// <summary>
     /// These options keep ext4 from hiding a missing flush by flushing on a timer or before a rename.
     /// </summary>
     private Task MountAsync() =>
-        TestChildProcess.RunCheckedAsync("mount", "-o", "loop,commit=600,noauto_da_alloc", _image, _mountPoint);
+        TestChildProcess.RunCheckedAsync("mount", "-o", "loop,commit=600,noauto_da_alloc", image, mountPoint);
 
     /// <summary>Stops an ext4 file system at once, without writing its dirty pages or its journal.</summary>
     /// <param name="file">Any file in the file system.</param>

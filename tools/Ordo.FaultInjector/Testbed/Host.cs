@@ -7,12 +7,16 @@ internal sealed class Host
     public const int ZooKeeperPort = 7411;
     public const int PeerPort = 7412;
 
-    private Host(string name, string address, History history, string logDirectory)
+    private Host(string name, string address, History history, RunOptions options)
     {
         Name = name;
         Address = address;
-        Disk = new Disk(GetPath(""));
-        Server = new SupervisedProcess(name, address, history, Path.Combine(logDirectory, $"{name}.log"));
+
+        // The data of a soak is too large for the scratch directory, which is in memory.
+        Disk = options.IsSoak
+            ? new Disk(GetPath("disk"), Path.Combine(Soak.GetStorageDirectory(options), $"{name}.img"), "8G")
+            : new Disk(GetPath("disk"), GetPath("disk.img"), "1G");
+        Server = new SupervisedProcess(name, address, history, Path.Combine(options.OutputDirectory, $"{name}.log"));
     }
 
     public static string? FakeTimeLibrary =>
@@ -43,9 +47,9 @@ internal sealed class Host
             "NO_FAKE_STAT=1",
         ];
 
-    public static async Task<Host> CreateAsync(string name, string address, History history, string logDirectory)
+    public static async Task<Host> CreateAsync(string name, string address, History history, RunOptions options)
     {
-        var host = new Host(name, address, history, logDirectory);
+        var host = new Host(name, address, history, options);
         await Network.AddHostAsync(address, name);
         await host.Disk.CreateAsync();
         host.SetClockOffset(0);

@@ -1,5 +1,5 @@
 // Parses and formats the URL fragment that identifies a moment. Times are in seconds, with millisecond precision.
-// Example: #seed=7&members=5&do=kill-2@12.5,start-2@14&at=15.25&build=0.1.0
+// Example: #seed=7&members=5&do=kill-2@12.5,start-2@14&at=15.25&build=1.0.0
 
 const formatSeconds = at => String(at / 1e6);
 const parseSeconds = text => Math.max(0, Math.round(Number(text) * 1e3) * 1e3) || 0;
