@@ -26,7 +26,7 @@ spec:
       {{- include "ordo.podMetadata" (list . "member" (dict "checksum/settings" $checksum)) | nindent 6 }}
     spec:
       {{- include "ordo.commonPodFields" . | nindent 6 }}
-      terminationGracePeriodSeconds: 10
+      terminationGracePeriodSeconds: 30
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}

@@ -142,7 +142,7 @@ internal static partial class VerifyBackupCommand
             $"{item.Name}: last offset {item.LastOffset}, {item.MessageCount} retained"
         );
         PrintList("users", backup.Users, name => name);
-        output.WriteLine($"requests and voids in registers: {backup.RegisterRecordCount}");
+        output.WriteLine($"records in registers and the audit log: {backup.RegisterRecordCount}");
         output.WriteLine($"idempotency keys outside registers: {backup.IdempotencyKeyCount}");
         output.WriteLine($"tree nodes, including built-in ones: {backup.NodeCount}");
     }

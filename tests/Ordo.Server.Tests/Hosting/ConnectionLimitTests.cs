@@ -5,15 +5,16 @@ namespace Ordo.Server.Tests.Hosting;
 public sealed class ConnectionLimitTests
 {
     [Theory]
-    [InlineData(1024, 1)]
-    [InlineData(1024, 3)]
-    [InlineData(4096, 9)]
-    public void Connection_limits_leave_400_file_descriptors_in_reserve(int descriptorLimit, int memberCount)
+    [InlineData(1024, 1, 400)]
+    [InlineData(1024, 3, 400)]
+    [InlineData(4096, 9, 1024)]
+    [InlineData(65_536, 1, 16_384)]
+    public void Connection_limits_leave_a_reserve_for_files(int descriptorLimit, int memberCount, int reserve)
     {
         var budget = new FileDescriptorBudget(descriptorLimit);
         var connections =
             memberCount * (budget.GetMaxApiConnections(memberCount) + budget.GetMaxPeerConnections(memberCount));
-        Assert.InRange(connections, (descriptorLimit - 400) * 9 / 10, descriptorLimit - 400);
+        Assert.InRange(connections, (descriptorLimit - reserve) * 9 / 10, descriptorLimit - reserve);
     }
 
     [Fact]

@@ -41,5 +41,7 @@ internal readonly struct FileDescriptorBudget(int limit)
     public int GetMaxPeerConnections(int memberCount) =>
         Math.Max(MinConnectionLimit, GetSharePerMember(memberCount) / 8);
 
-    private int GetSharePerMember(int memberCount) => (OpenFileLimit - ReservedDescriptors) / memberCount;
+    /// <remarks>RocksDB keeps all files of the history open, so a high limit also has a larger reserve.</remarks>
+    private int GetSharePerMember(int memberCount) =>
+        (OpenFileLimit - Math.Max(ReservedDescriptors, OpenFileLimit / 4)) / memberCount;
 }

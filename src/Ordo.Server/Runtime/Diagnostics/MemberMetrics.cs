@@ -305,8 +305,10 @@ internal sealed class MemberMetrics : IDisposable
             Features.AreNewNamesSuspended ? 1 : 0
         );
         AddGauge("ordo.idempotency_keys", "Idempotency keys outside registers.", _ => Features.IdempotencyKeyCount);
-        AddGauge("ordo.register.entries", "Records in all registers. The numbers of one request share a record.", _ =>
-            Features.RegisterRecordCount
+        AddGauge(
+            "ordo.register.entries",
+            "Records in the registers and the audit log. One request has one record.",
+            _ => Features.RegisterRecordCount
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
         AddGauge("ordo.topic.size", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
