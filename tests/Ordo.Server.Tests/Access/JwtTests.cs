@@ -189,6 +189,21 @@ public sealed class JwtTests : IAsyncLifetime
         await AssertAcceptedAsync(AdminToken);
     }
 
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"keys":[]}""")]
+    [InlineData("""{"keys":[{"kty":"oct","kid":"shared","k":"c2VjcmV0"}]}""")]
+    public async Task Known_keys_work_while_the_issuer_publishes_no_usable_key(string keySet)
+    {
+        await AssertAcceptedAsync(_issuer.Sign());
+        _issuer.BrokenKeySet = keySet;
+
+        var unknown = await SendAsync(_issuer.Sign(credentials: new(TestIssuer.CreateKey(), "ES256")));
+
+        await AssertAcceptedAsync(_issuer.Sign(claims => claims["jti"] = "new"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, unknown.Status);
+    }
+
     [Fact]
     public async Task Forged_tokens_cause_one_fetch_in_each_interval()
     {

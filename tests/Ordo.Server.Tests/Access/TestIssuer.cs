@@ -23,6 +23,9 @@ internal sealed class TestIssuer(TimeProvider clock) : IAsyncDisposable
 
     public bool IsDown { get; set; }
 
+    /// <summary>A document that the issuer serves instead of its key set, or null.</summary>
+    public string? BrokenKeySet { get; set; }
+
     public int RequestCount => Volatile.Read(ref _requestCount);
 
     public static ECDsaSecurityKey CreateKey() =>
@@ -71,7 +74,8 @@ internal sealed class TestIssuer(TimeProvider clock) : IAsyncDisposable
         var (x, y) = (Base64UrlEncoder.Encode(point.X), Base64UrlEncoder.Encode(point.Y));
         return context.Response.WriteAsync(
             context.Request.Path == "/keys"
-                ? $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{Key.KeyId}}","x":"{{x}}","y":"{{y}}"}]}"""
+                ? BrokenKeySet
+                    ?? $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{Key.KeyId}}","x":"{{x}}","y":"{{y}}"}]}"""
                 : $$"""{"issuer":"{{Url}}","jwks_uri":"{{Url}}/keys"}"""
         );
     }

@@ -6,6 +6,21 @@ namespace Ordo.Server.Tests.Runtime;
 public sealed class SharedReadTests
 {
     [Fact]
+    public async Task Callers_during_the_pause_share_the_read_after_it()
+    {
+        var readCount = 0;
+        var pause = new TaskCompletionSource();
+        var shared = new SharedRead<int>(() => Task.FromResult(++readCount), () => pause.Task);
+        Assert.Equal(1, await shared.ReadAsync());
+
+        Task<int>[] waiting = [shared.ReadAsync(), shared.ReadAsync()];
+        Assert.DoesNotContain(waiting, read => read.IsCompleted);
+        pause.SetResult();
+
+        Assert.All(await Task.WhenAll(waiting), result => Assert.Equal(2, result));
+    }
+
+    [Fact]
     public async Task Callers_that_arrive_during_a_read_share_the_next_one()
     {
         var startedReads = Channel.CreateUnbounded<TaskCompletionSource<int>>();

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Access;
 
@@ -8,12 +9,7 @@ namespace Ordo.Server.Access;
 /// The library's <c>ConfigurationManager</c> refreshes in the background, so it would reject the first tokens of a new
 /// key. Here, those tokens wait for the next fetch.
 /// </remarks>
-internal sealed partial class IssuerKeys(
-    string issuer,
-    Func<Task<ICollection<SecurityKey>>> fetch,
-    TimeProvider clock,
-    ILogger log
-)
+internal sealed partial class IssuerKeys
 {
     /// <summary>The pause after each fetch, which keeps forged tokens from flooding the issuer.</summary>
     /// <remarks>The first token of a new key waits this long, so it must be below a client's stall timeout.</remarks>
@@ -22,23 +18,18 @@ internal sealed partial class IssuerKeys(
     /// <summary>The reason for a failure can quote what the issuer has sent.</summary>
     private const int MaxReasonLength = 500;
 
-    private readonly Lock _lock = new();
-    private Task _pause = Task.CompletedTask;
-    private Task<bool>? _nextFetch;
+    private readonly SharedRead<bool> _fetch;
     private string? _lastFailure;
     private volatile SecurityKey[] _keys = [];
+
+    public IssuerKeys(string issuer, Func<Task<ICollection<SecurityKey>>> fetch, TimeProvider clock, ILogger log) =>
+        _fetch = new(() => FetchAsync(issuer, fetch, log), pause: () => Task.Delay(MinFetchInterval, clock));
 
     /// <summary>A key stays the same object for as long as the issuer publishes it.</summary>
     public SecurityKey[] Keys => _keys;
 
     /// <summary>Waits for a fetch that starts after this call. A failure keeps the keys, and returns false.</summary>
-    public Task<bool> RefreshAsync()
-    {
-        lock (_lock)
-        {
-            return _nextFetch ??= FetchAfterAsync(_pause);
-        }
-    }
+    public Task<bool> RefreshAsync() => _fetch.ReadAsync();
 
     public void Clear() => _keys = [];
 
@@ -51,19 +42,19 @@ internal sealed partial class IssuerKeys(
         && first.GetType() == second.GetType()
         && first.ComputeJwkThumbprint().AsSpan().SequenceEqual(second.ComputeJwkThumbprint());
 
-    private async Task<bool> FetchAfterAsync(Task pause)
+    private async Task<bool> FetchAsync(string issuer, Func<Task<ICollection<SecurityKey>>> fetch, ILogger log)
     {
-        // Yielding lets RefreshAsync store this task and release the lock first.
-        await pause.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        lock (_lock)
-        {
-            _pause = _nextFetch!.ContinueWith(_ => Task.Delay(MinFetchInterval, clock), TaskScheduler.Default).Unwrap();
-            _nextFetch = null;
-        }
-
         try
         {
-            var published = (await fetch()).Where(IsUsable);
+            var published = (await fetch()).Where(IsUsable).ToList();
+            if (published.Count == 0)
+            {
+                // A broken issuer or a proxy can answer like this, which must not lock out every client.
+                throw new InvalidDataException(
+                    "The issuer publishes no ECDSA key and no RSA key of 2,048 bits or more."
+                );
+            }
+
             _keys = [.. published.Select(key => Array.Find(_keys, known => IsSameKey(known, key)) ?? key)];
             _lastFailure = null;
             return true;

@@ -1,14 +1,15 @@
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Lets concurrent callers share a linearizable read, so that together they take one place in the member's queue of
-/// reads. This limits the load that unauthenticated clients can cause. This class is thread-safe.
+/// Lets concurrent callers share an expensive read, such as a linearizable read or a request to an issuer of tokens.
+/// This limits the load that unauthenticated clients can cause. This class is thread-safe.
 /// </summary>
 /// <remarks>
 /// A read that has already started may miss a change that a new caller knows about. That caller therefore gets the
 /// result of the next read, and can have to wait for two reads.
 /// </remarks>
-internal sealed class SharedRead<T>(Func<Task<T>> read)
+/// <param name="pause">Starts when a read has ended. The next read waits for it.</param>
+internal sealed class SharedRead<T>(Func<Task<T>> read, Func<Task>? pause = null)
 {
     private readonly Lock _lock = new();
     private Task _startedRead = Task.CompletedTask;
@@ -29,7 +30,9 @@ internal sealed class SharedRead<T>(Func<Task<T>> read)
         await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
-            _startedRead = _nextRead!;
+            _startedRead = pause is null
+                ? _nextRead!
+                : _nextRead!.ContinueWith(_ => pause(), TaskScheduler.Default).Unwrap();
             _nextRead = null;
         }
 
