@@ -132,8 +132,8 @@ public sealed class EmbeddedOptionsLoaderTests
         "Ordo:storage:segmentBytes is '9437185'; allowed: 9437184 to 268435456 bytes, a multiple of 8."
     )]
     [InlineData("cluster:members:0:id", "0", "Ordo:cluster:members:0:id is '0'; allowed: a number from 1 to 255.")]
-    [InlineData("log:level", "Debug", "Ordo:log:level is not a setting; allowed: cluster:members, member, data,")]
-    [InlineData("datta", "x", "Ordo:datta is not a setting; allowed: cluster:members, member, data,")]
+    [InlineData("log:level", "Debug", "Ordo:log:level is not a setting. The configuration reference lists")]
+    [InlineData("datta", "x", "Ordo:datta is not a setting. Did you mean Ordo:data?")]
     public void Invalid_value_is_reported_with_its_key_and_the_allowed_values(string key, string value, string expected)
     {
         var exception = Assert.Throws<ConfigurationException>(() => LoadAndValidateOptions((key, value)));

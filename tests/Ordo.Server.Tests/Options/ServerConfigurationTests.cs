@@ -217,22 +217,22 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("electoin:timeoutMin")]
-    [InlineData("cluster:members:0:port")]
-    [InlineData("cluster:size")]
-    [InlineData("etcd:prefix:0")]
-    [InlineData("etcd:servers:first")]
-    public void Rejects_an_unknown_key(string key)
+    [InlineData("electoin:timeoutMin", "Did you mean election:timeoutMin? ")]
+    [InlineData("TLS:CERTIFICAT", "Did you mean tls:certificate? ")]
+    [InlineData("cluster:members:0:port", "Did you mean cluster:members:0:apiPort? ")]
+    [InlineData("cluster:size", "Did you mean cluster:name? ")]
+    [InlineData("etcd:prefix:0", "")]
+    [InlineData("etcd:servers:first", "Did you mean etcd:servers? ")]
+    [InlineData("color", "")]
+    public void Rejects_an_unknown_key_and_suggests_a_similar_one(string key, string suggestion)
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
             WriteAndReadConfiguration(CreateConfigFileJson(""), ("member", "1"), (key, "1"))
         );
-        Assert.StartsWith(
-            $"{key} (command line) is not a setting; allowed: cluster:members, member,",
-            failure.Message,
-            StringComparison.Ordinal
+        Assert.Equal(
+            $"{key} (command line) is not a setting. {suggestion}The configuration reference lists all settings.",
+            failure.Message
         );
-        Assert.DoesNotContain('\n', failure.Message);
     }
 
     [Fact]

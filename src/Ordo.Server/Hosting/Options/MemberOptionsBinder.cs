@@ -14,8 +14,7 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
     {
         if (keys.FirstOrDefault(key => !Settings.IsKnownKey(key, scope)) is { } unknownKey)
         {
-            var knownKeys = Settings.In(scope).Select(setting => setting.Key).Prepend(SettingKeys.Members);
-            throw new ConfigurationException(errors.Unknown(unknownKey, knownKeys));
+            throw new ConfigurationException(errors.Unknown(unknownKey, Settings.FindSimilarKey(unknownKey, scope)));
         }
     }
 

@@ -14,8 +14,10 @@ internal sealed class SettingErrorFormatter(string keyPrefix, Func<string, strin
     /// <summary>
     /// Describes an unknown key. The value is omitted, because it may be a secret whose key was misspelled.
     /// </summary>
-    public string Unknown(string key, IEnumerable<string> knownKeys) =>
-        $"{keyPrefix}{key}{FormatSource(key)} is not a setting; allowed: {string.Join(", ", knownKeys)}.";
+    public string Unknown(string key, string? similarKey) =>
+        $"{keyPrefix}{key}{FormatSource(key)} is not a setting. "
+        + (similarKey is null ? "" : $"Did you mean {keyPrefix}{similarKey}? ")
+        + "The configuration reference lists all settings.";
 
     private string FormatSource(string key) => getSource is null ? "" : $" ({getSource(key)})";
 }

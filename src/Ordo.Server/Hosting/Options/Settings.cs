@@ -30,18 +30,41 @@ internal static class Settings
     public static Setting<OrdoMemberOptions> Get(string key) => All.Single(setting => setting.Key == key);
 
     /// <summary>Returns whether a key names a setting, a list entry, the member list or one of its fields.</summary>
-    public static bool IsKnownKey(string key, SettingScope scope)
+    public static bool IsKnownKey(string key, SettingScope scope) =>
+        GetKeysOfSameShape(key, scope).Contains(key, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Returns the known key that a misspelled one most likely means, or null if none is similar.</summary>
+    public static string? FindSimilarKey(string key, SettingScope scope) =>
+        GetKeysOfSameShape(key, scope)
+            .Where(known => CountEdits(key, known) <= key.Length / 3)
+            .MinBy(known => CountEdits(key, known));
+
+    private static IEnumerable<string> GetKeysOfSameShape(string key, SettingScope scope) =>
+        key.Split(':') switch
+        {
+            [_, _, var index, _] => MemberFields.Select(field => $"{SettingKeys.Members}:{index}:{field.Key}"),
+            [_, _, var index] when index.All(char.IsAsciiDigit) => In(scope)
+                .Where(setting => setting.IsList)
+                .Select(setting => $"{setting.Key}:{index}"),
+            _ => In(scope).Select(setting => setting.Key).Append(SettingKeys.Members),
+        };
+
+    /// <summary>Returns the Levenshtein distance, ignoring case.</summary>
+    private static int CountEdits(string from, string to)
     {
-        var keys = In(scope).Select(setting => setting.Key).Append(SettingKeys.Members);
-        if (key.Split(':') is [_, _, var index, _])
+        var previous = Enumerable.Range(0, to.Length + 1).ToList();
+        foreach (var letter in from)
         {
-            keys = MemberFields.Select(field => $"{SettingKeys.Members}:{index}:{field.Key}");
-        }
-        else if (key.Split(':') is [_, _, var position] && position.All(char.IsAsciiDigit))
-        {
-            keys = In(scope).Where(setting => setting.IsList).Select(setting => $"{setting.Key}:{position}");
+            List<int> row = [previous[0] + 1];
+            for (var i = 0; i < to.Length; i++)
+            {
+                var replacement = char.ToUpperInvariant(letter) == char.ToUpperInvariant(to[i]) ? 0 : 1;
+                row.Add(Math.Min(previous[i] + replacement, Math.Min(previous[i + 1], row[i]) + 1));
+            }
+
+            previous = row;
         }
 
-        return keys.Contains(key, StringComparer.OrdinalIgnoreCase);
+        return previous[^1];
     }
 }
