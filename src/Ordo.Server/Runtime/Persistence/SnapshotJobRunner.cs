@@ -17,21 +17,33 @@ internal sealed partial class SnapshotJobRunner(
     CancellationToken stop
 )
 {
-    private readonly SerialJobQueue _writeQueue = new();
-    private readonly SerialJobQueue _readQueue = new();
+    private Task _lastWrite = Task.CompletedTask;
+    private Task _lastRead = Task.CompletedTask;
     private SnapshotJobFactory? _jobFactory;
     private bool _isDiskFull;
     private long? _loggedTenths;
 
     /// <summary>Completes when no job is running. Jobs end promptly after the stop token is canceled.</summary>
-    public Task WhenIdle => Task.WhenAll(_writeQueue.WhenIdle, _readQueue.WhenIdle);
+    public Task WhenIdle => Task.WhenAll(_lastWrite, _lastRead);
 
     public void ScheduleJobs(MemberEffects effects)
     {
         _jobFactory ??= new SnapshotJobFactory(storage, releaseLog, ReportJobResult, stop);
-        _readQueue.Add(_jobFactory.GetReadJobs(effects), RunJob);
-        _writeQueue.Add(_jobFactory.GetWriteJobs(effects), RunJob);
+        _lastRead = _jobFactory.GetReadJobs(effects).Aggregate(_lastRead, RunAfterAsync);
+        _lastWrite = _jobFactory.GetWriteJobs(effects).Aggregate(_lastWrite, RunAfterAsync);
     }
+
+    /// <remarks>
+    /// A job blocks on disk I/O, so it gets a thread of its own. The thread pool may have only one thread, which the
+    /// event loop needs.
+    /// </remarks>
+    private Task RunAfterAsync(Task previous, Action job) =>
+        previous.ContinueWith(
+            _ => RunJob(job),
+            CancellationToken.None,
+            TaskContinuationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     private void RunJob(Action job)
     {
