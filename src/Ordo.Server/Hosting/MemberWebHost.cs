@@ -116,7 +116,7 @@ internal sealed class MemberWebHost(
         RegisterMetrics(ports, options.Certificate, host.Metrics.Meter);
         ConfigurePipeline(app, host, options);
         app.Services.GetRequiredService<FlowController>().RegisterMetrics(host.Metrics.Meter);
-        var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
+        var history = new MetricsHistory(host.Metrics, options.Clock);
         history.MapEndpoint(app);
         return new MemberWebHost(
             app,

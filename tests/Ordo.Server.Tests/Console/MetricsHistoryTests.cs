@@ -1,7 +1,10 @@
-using System.Diagnostics.Metrics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.Server.WebConsole;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.WebConsole;
 
@@ -11,21 +14,13 @@ public sealed class MetricsHistoryTests : IDisposable
     public const int MaxResponseBytes = 40_000;
 
     private readonly TestClock _clock = new();
-    private readonly Meter _meter = new("Ordo");
-    private readonly Histogram<double> _requestDurationHistogram;
+    private readonly MemberMetrics _metrics = new();
     private readonly MetricsHistory _history;
-    private long _issuedIdCount;
-    private long _leaderId = 3;
-    private bool _isMemberRunning = true;
 
     public MetricsHistoryTests()
     {
-        _requestDurationHistogram = _meter.CreateHistogram<double>("ordo.request.duration");
-        _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_issuedIdCount));
-        _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _issuedIdCount));
-        _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
-        _meter.CreateObservableGauge("ordo.backend.healthy", () => CreateMeasurements(1));
-        _history = new MetricsHistory(_meter, _clock);
+        _history = new MetricsHistory(_metrics, _clock);
+        SetLeader(3);
 
         // The first interval includes the replay of the log, and must not appear in any history.
         AdvanceClockOneSampleInterval();
@@ -34,22 +29,23 @@ public sealed class MetricsHistoryTests : IDisposable
     public void Dispose()
     {
         _history.Dispose();
-        _meter.Dispose();
+        _metrics.Dispose();
     }
 
     [Fact]
     public void Samples_rates_latency_and_leader_every_5_seconds()
     {
-        _issuedIdCount = 50;
+        RecordIdsAndTwiceAsManyMessages(50);
         for (var ms = 1; ms <= 100; ms++)
         {
-            _requestDurationHistogram.Record(ms / 1000.0);
+            RecordRequest(TimeSpan.FromMilliseconds(ms));
         }
 
         AdvanceClockOneSampleInterval();
-        _isMemberRunning = false;
+        _metrics.SetStatistics(null);
         AdvanceClockOneSampleInterval();
-        (_isMemberRunning, _issuedIdCount, _leaderId) = (true, 51, 1);
+        SetLeader(1);
+        RecordIdsAndTwiceAsManyMessages(1);
         AdvanceClockOneSampleInterval();
         var json = GetHistoryJson();
         Assert.Equal("[10,0,0.2]", json["ids"]!.ToJsonString());
@@ -65,14 +61,14 @@ public sealed class MetricsHistoryTests : IDisposable
     {
         for (var sample = 1; sample <= 760; sample++)
         {
-            _issuedIdCount += 100_000_000_000 + sample;
-            _requestDurationHistogram.Record(123.456789);
+            RecordIdsAndTwiceAsManyMessages(1_000_000_000 + sample);
+            RecordRequest(TimeSpan.FromSeconds(123.456789));
             AdvanceClockOneSampleInterval();
         }
 
         var json = GetHistoryJson();
         Assert.Equal(
-            (720, 20_000_000_008.2, 20_000_000_152),
+            (720, 200_000_008.2, 200_000_152),
             (json["ids"]!.AsArray().Count, (double)json["ids"]![0]!, (double)json["ids"]![719]!)
         );
         Assert.InRange(json.ToJsonString().Length, 1000, MaxResponseBytes);
@@ -80,7 +76,18 @@ public sealed class MetricsHistoryTests : IDisposable
 
     private void AdvanceClockOneSampleInterval() => _clock.Advance(TimeSpan.FromSeconds(5));
 
-    private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
+    private void SetLeader(int id) =>
+        _metrics.SetStatistics(new MemberStats { LeaderId = id, IsBackendHealthy = true });
+
+    private void RecordIdsAndTwiceAsManyMessages(int count) =>
+        _metrics.Features.OnEvents([new IdsIssued("ids", count), new MessagesPublished("news", 1, 2 * count)], null!);
+
+    private void RecordRequest(TimeSpan duration)
+    {
+        var startedAt = new Instant(0);
+        _metrics.StepResponsesStartedAt = startedAt + duration;
+        _metrics.RecordRequestDuration("next", error: null, startedAt);
+    }
 
     private JsonNode GetHistoryJson() =>
         JsonSerializer.SerializeToNode(

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Server.Access;
 using Ordo.Server.Http;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.WebConsole;
 
@@ -17,48 +18,28 @@ internal sealed class MetricsHistory : IDisposable
     private const int MaxSamples = 720;
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
+    private readonly MemberMetrics _metrics;
     private readonly TimeProvider _clock;
     private readonly MeterListener _meterListener = new();
     private readonly ITimer _sampleTimer;
     private readonly LatencyHistogram _latencies = new();
     private readonly Lock _lock = new();
     private readonly Queue<MetricsSample> _samples = new(MaxSamples);
-    private readonly Dictionary<string, long> _latestValueByMetricName = new()
-    {
-        [IdsMetricName] = 0,
-        [MessagesMetricName] = 0,
-        [LeaderIdMetricName] = 0,
-        [HealthyMetricName] = 0,
-    };
     private (long Timestamp, long Ids, long Messages) _previousCounters;
     private bool _hasBeenHealthy;
 
-    private const string IdsMetricName = "ordo.ids";
-    private const string MessagesMetricName = "ordo.messages";
-    private const string HealthyMetricName = "ordo.backend.healthy";
-    private const string LeaderIdMetricName = "ordo.leader";
-    private const string RequestDurationMetricName = "ordo.request.duration";
-
-    public MetricsHistory(Meter meter, TimeProvider clock)
+    public MetricsHistory(MemberMetrics metrics, TimeProvider clock)
     {
+        _metrics = metrics;
         _clock = clock;
         _meterListener.InstrumentPublished = (instrument, listener) =>
         {
-            if (
-                instrument.Meter == meter
-                && (
-                    _latestValueByMetricName.ContainsKey(instrument.Name)
-                    || instrument.Name == RequestDurationMetricName
-                )
-            )
+            if (instrument.Meter == metrics.Meter && instrument.Name == MemberMetrics.RequestDurationMetricName)
             {
                 listener.EnableMeasurementEvents(instrument);
             }
         };
         _meterListener.SetMeasurementEventCallback<double>((_, seconds, _, _) => _latencies.Add(seconds));
-        _meterListener.SetMeasurementEventCallback<long>(
-            (instrument, value, _, _) => _latestValueByMetricName[instrument.Name] = value
-        );
         _meterListener.Start();
         _previousCounters.Timestamp = clock.GetTimestamp();
         _sampleTimer = clock.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
@@ -95,16 +76,11 @@ internal sealed class MetricsHistory : IDisposable
     {
         lock (_lock)
         {
-            // Set defaults that mean "no activity and no leader". The measurements below overwrite them, unless the
-            // member is not running.
-            _latestValueByMetricName[IdsMetricName] = _previousCounters.Ids;
-            _latestValueByMetricName[MessagesMetricName] = _previousCounters.Messages;
-            _latestValueByMetricName[LeaderIdMetricName] = 0;
-            _meterListener.RecordObservableInstruments();
-            var (timestamp, seconds) = (
-                _clock.GetTimestamp(),
-                _clock.GetElapsedTime(_previousCounters.Timestamp).TotalSeconds
-            );
+            var statistics = _metrics.Statistics;
+            var ids = _metrics.Features.IssuedIdCount;
+            var messages = _metrics.Features.PublishedMessageCount;
+            var timestamp = _clock.GetTimestamp();
+            var seconds = _clock.GetElapsedTime(_previousCounters.Timestamp, timestamp).TotalSeconds;
             var latency = _latencies.GetPercentilesAndReset();
             if (_samples.Count == MaxSamples)
             {
@@ -116,28 +92,19 @@ internal sealed class MetricsHistory : IDisposable
             {
                 _samples.Enqueue(
                     new MetricsSample(
-                        GetCounterDelta(_latestValueByMetricName[IdsMetricName], _previousCounters.Ids) / seconds,
-                        GetCounterDelta(_latestValueByMetricName[MessagesMetricName], _previousCounters.Messages)
-                            / seconds,
+                        (ids - _previousCounters.Ids) / seconds,
+                        (messages - _previousCounters.Messages) / seconds,
                         latency?.P50Ms,
                         latency?.P99Ms,
-                        (int)_latestValueByMetricName[LeaderIdMetricName]
+                        statistics?.LeaderId ?? 0
                     )
                 );
             }
 
-            _hasBeenHealthy |= _latestValueByMetricName[HealthyMetricName] == 1;
-            _previousCounters = (
-                timestamp,
-                _latestValueByMetricName[IdsMetricName],
-                _latestValueByMetricName[MessagesMetricName]
-            );
+            _hasBeenHealthy |= statistics is { IsBackendHealthy: true };
+            _previousCounters = (timestamp, ids, messages);
         }
     }
-
-    /// <summary>Returns the increase of a counter, which resets if the member restarts within its process.</summary>
-    private static double GetCounterDelta(double current, double previous) =>
-        current < previous ? current : current - previous;
 
     internal MetricsHistoryResponse GetHistory()
     {

@@ -7,101 +7,78 @@ namespace Ordo.Server.Runtime;
 /// The metrics about sequences, registers, topics, leases, locks, the tree and quotas: how much is stored now, and how
 /// many IDs and messages have been added.
 /// </summary>
-/// <remarks>The event loop writes the values, and any thread may read them.</remarks>
+/// <remarks>
+/// The event loop writes the values, and any thread may read them. They need no lock, because they are independent,
+/// and each access is atomic in a 64-bit process.
+/// </remarks>
 internal sealed class FeatureMetrics : IStateListener
 {
-    private int _sequenceCount;
-    private int _suspendedSequenceCount;
-    private bool _areNewNamesSuspended;
-    private long _idempotencyKeyCount;
-    private long _registerRecordCount;
-    private int _topicCount;
-    private long _topicBytes;
-    private int _leaseCount;
-    private int _lockCount;
-    private int _treeNodeCount;
-    private IReadOnlyList<QuotaStatus> _quotas = [];
-    private long _issuedIdCount;
-    private long _publishedMessageCount;
+    public int SequenceCount { get; private set; }
 
-    public int SequenceCount => Volatile.Read(ref _sequenceCount);
+    public int SuspendedSequenceCount { get; private set; }
 
-    public int SuspendedSequenceCount => Volatile.Read(ref _suspendedSequenceCount);
+    public bool AreNewNamesSuspended { get; private set; }
 
-    public bool AreNewNamesSuspended => Volatile.Read(ref _areNewNamesSuspended);
+    public long IdempotencyKeyCount { get; private set; }
 
-    public long IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
+    public long RegisterRecordCount { get; private set; }
 
-    public long RegisterRecordCount => Volatile.Read(ref _registerRecordCount);
+    public int TopicCount { get; private set; }
 
-    public int TopicCount => Volatile.Read(ref _topicCount);
+    public long TopicBytes { get; private set; }
 
-    public long TopicBytes => Volatile.Read(ref _topicBytes);
+    public int LeaseCount { get; private set; }
 
-    public int LeaseCount => Volatile.Read(ref _leaseCount);
+    public int LockCount { get; private set; }
 
-    public int LockCount => Volatile.Read(ref _lockCount);
-
-    public int TreeNodeCount => Volatile.Read(ref _treeNodeCount);
+    public int TreeNodeCount { get; private set; }
 
     /// <summary>What limits the budgets. It is as old as <see cref="Quotas"/>.</summary>
-    public BudgetLimits? Budgets
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
+    public BudgetLimits? Budgets { get; set; }
 
     /// <summary>The result of <see cref="QuotaList.Create"/>, which is up to a second old.</summary>
-    public IReadOnlyList<QuotaStatus> Quotas
-    {
-        get => Volatile.Read(ref _quotas);
-        set => Volatile.Write(ref _quotas, value);
-    }
+    public IReadOnlyList<QuotaStatus> Quotas { get; set; } = [];
 
     /// <summary>
     /// How many IDs the whole cluster has issued. The count includes only the log entries that this process has applied
     /// since it started.
     /// </summary>
-    public long IssuedIdCount => Volatile.Read(ref _issuedIdCount);
+    public long IssuedIdCount { get; private set; }
 
     /// <summary>
     /// How many messages the whole cluster has published. The count includes only the log entries that this process has
     /// applied since it started.
     /// </summary>
-    public long PublishedMessageCount => Volatile.Read(ref _publishedMessageCount);
+    public long PublishedMessageCount { get; private set; }
 
     public void RecordSizes(IStateView state)
     {
         var topics = state.Topics;
-        Volatile.Write(ref _sequenceCount, state.Sequences.Count);
-        Volatile.Write(ref _suspendedSequenceCount, state.Sequences.SuspendedCount);
-        Volatile.Write(ref _areNewNamesSuspended, state.Sequences.AreNewNamesSuspended);
-        Volatile.Write(ref _idempotencyKeyCount, state.HistoryCounts.ExpiringKeys);
-        Volatile.Write(ref _registerRecordCount, state.HistoryCounts.Records);
-        Volatile.Write(ref _topicCount, topics.Count);
-        Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
-        Volatile.Write(ref _leaseCount, state.Leases.Count);
-        Volatile.Write(ref _lockCount, state.Locks.Count);
-        Volatile.Write(ref _treeNodeCount, state.Tree.NodeCount);
+        SequenceCount = state.Sequences.Count;
+        SuspendedSequenceCount = state.Sequences.SuspendedCount;
+        AreNewNamesSuspended = state.Sequences.AreNewNamesSuspended;
+        IdempotencyKeyCount = state.HistoryCounts.ExpiringKeys;
+        RegisterRecordCount = state.HistoryCounts.Records;
+        TopicCount = topics.Count;
+        TopicBytes = topics.TotalSizeBytes;
+        LeaseCount = state.Leases.Count;
+        LockCount = state.Locks.Count;
+        TreeNodeCount = state.Tree.NodeCount;
     }
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
     {
-        var (ids, messages) = (_issuedIdCount, _publishedMessageCount);
         for (var i = 0; i < events.Count; i++)
         {
             switch (events[i])
             {
                 case IdsIssued issued:
-                    ids += issued.Count;
+                    IssuedIdCount += issued.Count;
                     break;
                 case MessagesPublished { TopicName: not AuditRules.TopicName } published:
-                    messages += published.Count;
+                    PublishedMessageCount += published.Count;
                     break;
             }
         }
-
-        Volatile.Write(ref _issuedIdCount, ids);
-        Volatile.Write(ref _publishedMessageCount, messages);
     }
 }

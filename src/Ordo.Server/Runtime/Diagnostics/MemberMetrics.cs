@@ -19,6 +19,7 @@ internal sealed class MemberMetrics : IDisposable
     public const string MeterName = "Ordo";
 
     public const string QuotaMetricName = "ordo.quota.used_percent";
+    public const string RequestDurationMetricName = "ordo.request.duration";
 
     /// <summary>Only the fullest quotas of users are exported, which bounds the number of time series.</summary>
     internal const int MaxUserQuotaSeries = 50;
@@ -71,7 +72,7 @@ internal sealed class MemberMetrics : IDisposable
     {
         Meter = new Meter(MeterName, ProductVersion.InformationalVersion, [new("member", member)]);
         _requestDurationHistogram = Meter.CreateHistogram(
-            "ordo.request.duration",
+            RequestDurationMetricName,
             "s",
             "Seconds that this member took to answer each client command or linearizable read, across all APIs.",
             tags: null,
@@ -137,6 +138,9 @@ internal sealed class MemberMetrics : IDisposable
             }
         }
     }
+
+    /// <summary>What the event loop last published about the member and its peers, or null.</summary>
+    public LocalMemberInfo? Info => _info;
 
     public FeatureMetrics Features { get; } = new();
 
@@ -409,12 +413,7 @@ internal sealed class MemberMetrics : IDisposable
         );
 
     private void AddGauge(string name, string description, Func<MemberStats, long> value, string? unit = null) =>
-        Meter.CreateObservableGauge(
-            name,
-            () => ObserveStatistics(stats => [new Measurement<long>(value(stats))]),
-            unit,
-            description
-        );
+        AddLabeledGauge(name, description, stats => [new Measurement<long>(value(stats))], unit);
 
     private void AddLabeledGauge(
         string name,
