@@ -159,7 +159,6 @@ internal sealed class MemberEventLoop(
     {
         if (_eventLog.LogChanges(member))
         {
-            supervisor.InfoAtLastRoleChange = member.GetInfo();
             services.OnRoleChanged?.Invoke();
         }
 

@@ -22,7 +22,6 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     private readonly MemberServices _services;
     private readonly ITimer _timer;
     private volatile MemberRun? _run;
-    private volatile LocalMemberInfo? _infoAtLastRoleChange;
     private Task _runTask = Task.CompletedTask;
     private Task _shutdownTask = Task.CompletedTask;
     private IExternalLog? _externalLog;
@@ -52,15 +51,6 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
     /// <inheritdoc cref="MemberRun.Backups"/>
     public BackupSource? Backups => _run?.Backups;
-
-    /// <summary>
-    /// The member's status at the time of its last role change, or null while the member is not running.
-    /// </summary>
-    public LocalMemberInfo? InfoAtLastRoleChange
-    {
-        get => _infoAtLastRoleChange;
-        set => _infoAtLastRoleChange = value;
-    }
 
     /// <summary>
     /// Whether the data directory is still in use. After <see cref="ShutDownAsync"/>, true means that a disk operation
@@ -276,7 +266,6 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             UpdateOrFail(now =>
             {
                 _run = null;
-                _infoAtLastRoleChange = null;
                 Lifecycle.OnStorageClosed(now);
             });
         }

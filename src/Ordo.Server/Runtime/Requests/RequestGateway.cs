@@ -69,7 +69,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         if (!inbox.TryPostRequest(new MemberInfoRequest(response)))
         {
             // The inbox is full. Return the cached status, so that an overloaded member still reports its role.
-            return supervisor.InfoAtLastRoleChange;
+            return metrics.Info;
         }
 
         await Task.WhenAny(response.Task, supervisor.Milestones.StopReason);
