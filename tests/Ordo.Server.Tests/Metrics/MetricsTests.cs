@@ -29,6 +29,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         );
         Assert.Equal(0, metrics["ordo_connections_rejected_total"]);
         Assert.True(metrics["process_cpu_seconds_total"] > 0 && metrics["dotnet_gc_allocated_bytes_total"] > 0);
+        Assert.True(metrics["dotnet_gc_collections_total{gc_heap_generation=\"gen2\"}"] >= 0);
     }
 
     [Fact]

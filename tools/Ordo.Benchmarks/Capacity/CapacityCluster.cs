@@ -169,7 +169,7 @@ internal sealed class CapacityCluster : IAsyncDisposable
                 $"{peak / Mebibyte}",
                 $"{metrics["dotnet_gc_heap_bytes"] / Mebibyte:F0}",
                 $"{metrics["ordo_snapshots_total"]}",
-                $"{metrics["dotnet_gc_collections{generation=\"2\"}"]}",
+                $"{metrics["dotnet_gc_collections_total{gc_heap_generation=\"gen2\"}"]}",
                 $"{metrics["process_cpu_seconds_total"]:F1}"
             );
         }

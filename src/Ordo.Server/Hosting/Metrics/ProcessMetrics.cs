@@ -49,23 +49,6 @@ internal static class ProcessMetrics
             "By",
             "Bytes in the managed heap."
         );
-        meter.CreateObservableCounter(
-            "dotnet.gc.pause",
-            () => GC.GetTotalPauseDuration().TotalSeconds,
-            "s",
-            "Total seconds for which garbage collections paused the process."
-        );
-        meter.CreateObservableGauge(
-            "dotnet.gc.collections",
-            () =>
-                Enumerable
-                    .Range(0, 3)
-                    .Select(generation => new Measurement<int>(
-                        GC.CollectionCount(generation),
-                        new KeyValuePair<string, object?>("generation", $"{generation}")
-                    )),
-            description: "Garbage collections since the process started."
-        );
         return meter;
     }
 }

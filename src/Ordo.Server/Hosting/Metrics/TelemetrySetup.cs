@@ -93,8 +93,6 @@ internal static class TelemetrySetup
         {
             MemberMetrics.MeterName => instrument.Meter == memberMeter,
             AspNetCoreMeterName => instrument.Meter.Scope == meterFactory,
-            // Drop the runtime's garbage collection counter, because ProcessMetrics exports one with the same name.
-            RuntimeMeterName => instrument.Name != "dotnet.gc.collections",
             _ => true,
         };
 }
