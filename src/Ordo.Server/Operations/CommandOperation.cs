@@ -36,12 +36,6 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     /// </remarks>
     public Func<TRequest, TReply, IStateView, OperationCall, OperationResult<TReply>>? CompleteReply { get; init; }
 
-    /// <summary>
-    /// Improves the error message for one error code. If the command fails with <c>Code</c>, then <c>GetMessage</c>
-    /// builds the message from the current state, or returns null to keep it.
-    /// </summary>
-    public (OrdoErrorCode Code, Func<TRequest, IStateView, string?> GetMessage)? ExplainError { get; init; }
-
     public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
 
     protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
@@ -66,7 +60,7 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
         var result = await call.SubmitAsync(command, session);
         if (result.IsError)
         {
-            return await ExplainAsync(result.Error, request, call);
+            return result.Error;
         }
 
         var reply = ToReply(request, result.Value);
@@ -89,15 +83,4 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
 
     private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
         call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state, call).Value ?? reply);
-
-    private async ValueTask<OperationError> ExplainAsync(OperationError error, TRequest request, OperationCall call)
-    {
-        if (ExplainError is not var (code, getMessage) || code != error.Code)
-        {
-            return error;
-        }
-
-        var message = await call.ReadAgainAsync<string>(state => getMessage(request, state) ?? error.Message);
-        return message.IsError ? error : error with { Message = message.Value };
-    }
 }

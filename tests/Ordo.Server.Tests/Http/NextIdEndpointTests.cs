@@ -145,7 +145,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             await _api.PostAsync("/v1/sequences/last/next?count=3"),
             HttpStatusCode.Conflict,
             "exhausted",
-            "The sequence 'last' cannot issue 3 IDs without exceeding 9223372036854775807. It has 2 IDs left."
+            "The sequence 'last' cannot issue 3 IDs without exceeding 9223372036854775807."
         );
         Assert.Equal(
             """{"name":"last","first":9223372036854775806,"last":9223372036854775807}""",
@@ -156,7 +156,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.Conflict,
             "exhausted",
-            "The sequence 'last' cannot issue 1 ID without exceeding 9223372036854775807. It has 0 IDs left."
+            "The sequence 'last' cannot issue 1 ID without exceeding 9223372036854775807."
         );
     }
 

@@ -69,21 +69,11 @@ internal static class SequenceErrors
 
     public static bool RaisesCounter(Command? command) => command is AdvanceSequenceCommand or ResumeSequenceCommand;
 
-    /// <param name="current">The sequence as it is now, if that is known.</param>
-    public static string DescribeExhaustion(string name, int count, SequenceState? current)
-    {
-        var message = $"The sequence '{name}' cannot issue {FormatIdCount(count)} without exceeding {long.MaxValue}.";
-
-        // Say how many IDs are left only if the request asked for more. The sequence may have enough by now: a retry
-        // receives the original rejection even if the sequence has since been recreated.
-        var remaining = ((Int128)long.MaxValue - current?.LastId) / current?.Step;
-        return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
-    }
-
     private static string DescribeExhaustion(Command? command, string name) =>
         command switch
         {
-            NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
+            NextIdsCommand next =>
+                $"The sequence '{name}' cannot issue {FormatIdCount(next.Count)} without exceeding {long.MaxValue}.",
             _ when RaisesCounter(command) =>
                 $"The next ID of '{name}' would exceed {long.MaxValue}. Check the numbers in the request.",
             _ => $"'{name}' cannot issue that many numbers for this document date. The last number would exceed the "

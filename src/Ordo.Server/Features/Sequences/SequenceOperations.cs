@@ -22,7 +22,6 @@ internal static class SequenceOperations
         Validate = ValidateNext,
         ToCommand = ToNextCommand,
         ToReply = (request, result) => SequenceMapper.ToNextResponse(request.Name, result),
-        ExplainError = (Exhausted, ExplainExhaustion),
     };
 
     public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
@@ -267,11 +266,6 @@ internal static class SequenceOperations
             ? SequenceErrors.KeyNotFound(name, key)
             : SequenceErrors.SequenceNotFound(name);
     }
-
-    private static string? ExplainExhaustion(NextRequest request, IStateView state) =>
-        ToNextCommand(request) is NextIdsCommand next && state.Sequences.TryGet(request.Name, out var sequence)
-            ? SequenceErrors.DescribeExhaustion(request.Name, next.Count, sequence)
-            : null;
 
     private static ResumeSequenceCommand ToResumeCommand(string name, UsedNumbers? used, OmittedSequence? omitted) =>
         (used, omitted) switch
