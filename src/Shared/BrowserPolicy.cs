@@ -4,11 +4,6 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ordo.Shared;
 
-/// <summary>Why a request was rejected with status 403.</summary>
-/// <param name="Code">The error code for programs.</param>
-/// <param name="Message">What failed and what to do.</param>
-internal sealed record BrowserRequestRejection(string Code, string Message);
-
 /// <summary>
 /// Prevents web pages on other sites from sending requests to this server through a visitor's browser.
 /// </summary>
@@ -90,8 +85,8 @@ internal sealed class BrowserPolicy
         }
     }
 
-    /// <summary>Checks the <c>Host</c> header, and returns null if the request may proceed.</summary>
-    public BrowserRequestRejection? CheckHost(HttpRequest request)
+    /// <summary>Checks the <c>Host</c> header. Returns why the request is rejected, or null.</summary>
+    public string? CheckHost(HttpRequest request)
     {
         var name = WithoutPort(request.Headers.Host.ToString());
 
@@ -102,20 +97,17 @@ internal sealed class BrowserPolicy
             return null;
         }
 
-        return new BrowserRequestRejection(
-            "host-not-allowed",
-            $"Requests that address this server as '{name}' are not allowed. Connect by IP address, or add "
-                + $"that host name to {_hostsSettingName} on the server."
-        );
+        return $"Requests that address this server as '{name}' are not allowed. Connect by IP address, or add "
+            + $"that host name to {_hostsSettingName} on the server.";
     }
 
     /// <summary>
-    /// Checks whether a request comes from a web page whose origin is not allowed. Returns null if the request may
-    /// proceed.
+    /// Checks whether a request comes from a web page whose origin is not allowed. Returns why the request is
+    /// rejected, or null.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="getChangesState">Returns whether this GET or HEAD request has a side effect.</param>
-    public BrowserRequestRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
+    public string? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
     {
         // Sec-Fetch-Site can be trusted, because a page can neither set nor remove it. Check it before comparing Origin
         // with Host, because that comparison fails behind a proxy that rewrites Host.
@@ -162,12 +154,9 @@ internal sealed class BrowserPolicy
     private bool AllowsOrigin(string origin) =>
         _allowedOrigins.Contains(Wildcard) || _allowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase);
 
-    private BrowserRequestRejection CreateCrossOriginRejection(string cause) =>
-        new(
-            "cross-origin",
-            $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add the "
-                + $"page's origin to {_originsSettingName}."
-        );
+    private string CreateCrossOriginRejection(string cause) =>
+        $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add the "
+        + $"page's origin to {_originsSettingName}.";
 
     private bool IsAllowedHost(ReadOnlySpan<char> name)
     {

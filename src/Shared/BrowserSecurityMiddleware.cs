@@ -60,7 +60,7 @@ internal sealed class BrowserSecurityMiddleware
         app.Use(next =>
             context =>
                 CheckBrowserPolicy(policy, context.Request) is { } rejection
-                    ? Results.Text(rejection.Message, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(context)
+                    ? Results.Text(rejection, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(context)
                     : next(context)
         );
         policy.UseCors(app);
@@ -81,7 +81,7 @@ internal sealed class BrowserSecurityMiddleware
         return entries;
     }
 
-    private BrowserRequestRejection? CheckBrowserPolicy(BrowserPolicy policy, HttpRequest request)
+    private string? CheckBrowserPolicy(BrowserPolicy policy, HttpRequest request)
     {
         if (policy.CheckHost(request) is { } unknownHost)
         {

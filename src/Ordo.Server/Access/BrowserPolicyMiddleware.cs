@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;
@@ -13,8 +12,6 @@ namespace Ordo.Server.Access;
 /// <summary>Applies <see cref="BrowserPolicy"/> to a member's API port, and answers CORS preflight requests.</summary>
 internal static class BrowserPolicyMiddleware
 {
-    public static void AddServices(IServiceCollection services) => services.AddCors();
-
     /// <summary>
     /// Adds the middleware. Call this method after adding routing. Call it before adding authentication, because a CORS
     /// preflight request carries no token and would be denied.
@@ -36,15 +33,15 @@ internal static class BrowserPolicyMiddleware
                 }
 
                 var source = new RequestSource(SecurityLog.UnknownUser, "http", context.Connection.RemoteIpAddress);
-                log.Write(source, "Other", OrdoErrorCode.Forbidden, rejection.Message);
-                context.Response.WriteProblem(new OperationError(OrdoErrorCode.Forbidden, rejection.Message));
+                log.Write(source, "Other", OrdoErrorCode.Forbidden, rejection);
+                context.Response.WriteProblem(new OperationError(OrdoErrorCode.Forbidden, rejection));
                 return Task.CompletedTask;
             }
         );
         policy.UseCors(app);
     }
 
-    private static BrowserRequestRejection? ValidateRequest(BrowserPolicy policy, HttpContext context)
+    private static string? ValidateRequest(BrowserPolicy policy, HttpContext context)
     {
         if (policy.CheckHost(context.Request) is { } unknownHost)
         {

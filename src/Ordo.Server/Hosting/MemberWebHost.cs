@@ -63,7 +63,7 @@ internal sealed class MemberWebHost(
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
         builder.Services.AddSingleton<AuthenticationThrottle>();
         builder.Services.AddRoutingCore();
-        BrowserPolicyMiddleware.AddServices(builder.Services);
+        builder.Services.AddCors();
         builder.Services.AddSingleton(_ => new JwtVerifier(
             () => host.Users,
             new IssuerClient(options.IssuerCaPath, options.IssuerTokenPath).FetchKeysAsync,
