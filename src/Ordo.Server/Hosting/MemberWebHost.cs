@@ -52,7 +52,7 @@ internal sealed class MemberWebHost(
         OrdoMemberOptions options,
         IPAddress address,
         ILoggerFactory loggerFactory,
-        Action<IWebHostBuilder> configure,
+        Action<IWebHostBuilder>? configure = null,
         string otlpEndpoint = ""
     )
     {
@@ -110,7 +110,7 @@ internal sealed class MemberWebHost(
         ));
         GrpcServiceRegistration.AddServices(builder.Services);
         TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
-        configure(builder.WebHost);
+        configure?.Invoke(builder.WebHost);
         var app = builder.Build();
         var ports = app.Services.GetRequiredService<PortLimiters>();
         RegisterMetrics(ports, options.Certificate, host.Metrics.Meter);

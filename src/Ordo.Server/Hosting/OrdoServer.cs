@@ -30,14 +30,11 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// <exception cref="ServerStartException">
     /// The data directory, the certificate or the listen address cannot be used.
     /// </exception>
-    public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggerFactory) =>
-        Build(options, loggerFactory, _ => { });
-
-    /// <summary>Builds a server with a customized web host, so that tests can replace Kestrel.</summary>
-    internal static OrdoServer Build(
+    /// <param name="configure">Customizes the web host, so that tests can replace Kestrel.</param>
+    public static OrdoServer Build(
         OrdoMemberOptions options,
         ILoggerFactory loggerFactory,
-        Action<IWebHostBuilder> configure
+        Action<IWebHostBuilder>? configure = null
     )
     {
         var address = KestrelSetup.ResolveListenAddress(options);
@@ -47,17 +44,9 @@ internal sealed class OrdoServer : IAsyncDisposable
         var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {
-            return new OrdoServer(
-                host,
-                MemberWebHost.Build(
-                    host,
-                    options,
-                    address,
-                    loggerFactory,
-                    configure,
-                    OtlpConfiguration.GetEndpoint(options)
-                )
-            );
+            var otlpEndpoint = OtlpConfiguration.GetEndpoint(options);
+            var webHost = MemberWebHost.Build(host, options, address, loggerFactory, configure, otlpEndpoint);
+            return new OrdoServer(host, webHost);
         }
         catch
         {

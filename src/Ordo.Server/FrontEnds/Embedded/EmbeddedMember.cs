@@ -161,7 +161,7 @@ internal sealed partial class EmbeddedMember(
         if (Options.SelfMemberEntry.GetOpenPorts().Any())
         {
             var address = KestrelSetup.ResolveListenAddress(Options);
-            _webHost = MemberWebHost.Build(host, Options, address, new InnerHostLoggerFactory(loggerFactory), _ => { });
+            _webHost = MemberWebHost.Build(host, Options, address, new InnerHostLoggerFactory(loggerFactory));
             await _webHost.StartAsync(cancellationToken);
         }
 
