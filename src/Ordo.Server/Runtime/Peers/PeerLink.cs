@@ -62,7 +62,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// <summary>The possible addresses of the peer, which are tried in rotation.</summary>
     public IReadOnlyList<DnsEndPoint> CandidateEndpoints { get; }
 
-    /// <summary>Whether the latest connection was opened without TLS.</summary>
+    /// <summary>Whether the latest attempt to connect, which may be in progress, uses no TLS.</summary>
     public bool IsPlaintext { get; private set; }
 
     /// <summary>Describes another cluster that answers at one of the peer's addresses, or is null.</summary>
@@ -80,18 +80,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// <summary>Opens a second connection to the peer, with the address and the TLS of the link.</summary>
     public async Task<Stream> OpenSnapshotConnectionAsync(CancellationToken cancellation)
     {
-        var address = CurrentEndpoint;
         var certificates = IsPlaintext && !_host.RequiresTls ? null : _host.Certificates;
         using var timeout = new TimeoutSource(DialTimeout, _clock, cancellation);
-        var socket = await ConnectAsync(new HostConnector(_clock), address, timeout.Token);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        var stream = await OpenStreamAsync(new HostConnector(_clock), CurrentEndpoint, certificates, timeout.Token);
         try
         {
-            if (certificates is not null)
-            {
-                stream = await PeerTls.AuthenticateAsClientAsync(stream, address.Host, certificates, timeout.Token);
-            }
-
             var request = _host.CreateOutgoingHandshake(_peerId) with { IsSnapshotTransfer = true };
             var (reply, error) = await ExchangeHandshakesAsync(stream, request, timeout.Token);
             error ??= reply!.From == _peerId ? _host.HandleHandshake(reply) : "Another member has that address.";
@@ -120,17 +113,21 @@ internal sealed partial class PeerLink : IAsyncDisposable
             try
             {
                 using var timeout = new TimeoutSource(DialTimeout, _clock, _disposeTokenSource.Token);
-                using var socket = await ConnectAsync(connector, CurrentEndpoint, timeout.Token);
-                if (await EstablishStreamAsync(socket, timeout.Token) is { } stream)
+                var certificates = _tryPlaintextNext && !_host.RequiresTls ? null : _host.Certificates;
+                _tryPlaintextNext = false;
+                IsPlaintext = certificates is null;
+                await using var stream = await OpenStreamAsync(connector, CurrentEndpoint, certificates, timeout.Token);
+                if (await TryHandshakeAsync(stream, timeout.Token))
                 {
                     retryDelay = InitialRetryDelay;
-                    await using (stream)
-                    {
-                        await RunConnectionAsync(stream);
-                    }
-
+                    await RunConnectionAsync(stream);
                     _endpointIndex--; // Cancels the increment below, so the address that worked is tried first.
                 }
+            }
+            catch (AuthenticationException)
+            {
+                _tryPlaintextNext = !_host.RequiresTls;
+                ReportConnectionError("the peer does not accept TLS.");
             }
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
@@ -171,12 +168,13 @@ internal sealed partial class PeerLink : IAsyncDisposable
         return socket;
     }
 
-    /// <summary>
-    /// Connects a socket. Throws an <see cref="IOException"/> for a wildcard address or an invalid host name.
-    /// </summary>
-    private static async Task<Socket> ConnectAsync(
+    /// <summary>Opens a connection, with TLS if there are certificates. The stream owns its socket.</summary>
+    /// <exception cref="IOException">The address is a wildcard or invalid, or the peer is not trusted.</exception>
+    /// <exception cref="AuthenticationException">The peer does not accept TLS.</exception>
+    private static async Task<Stream> OpenStreamAsync(
         HostConnector connector,
         DnsEndPoint address,
+        MemberCertificates? certificates,
         CancellationToken cancellation
     )
     {
@@ -185,52 +183,23 @@ internal sealed partial class PeerLink : IAsyncDisposable
             throw new IOException($"{address.Host} is a wildcard address, which cannot be connected to.");
         }
 
+        Socket socket;
         try
         {
-            return await connector.ConnectSocketAsync(address, CreateSocket, cancellation);
+            socket = await connector.ConnectSocketAsync(address, CreateSocket, cancellation);
         }
         catch (ArgumentException failure)
         {
             throw new IOException("the host in the address is not a valid host name.", failure);
         }
+
+        var stream = new NetworkStream(socket, ownsSocket: true);
+        return certificates is null
+            ? stream
+            : await PeerTls.AuthenticateAsClientAsync(stream, address.Host, certificates, cancellation);
     }
 
-    /// <summary>Exchanges handshakes. Returns null if either side rejects the connection.</summary>
-    private async Task<Stream?> EstablishStreamAsync(Socket socket, CancellationToken cancellation)
-    {
-        var usePlaintext = _tryPlaintextNext && !_host.RequiresTls;
-        _tryPlaintextNext = false;
-        Stream stream = new NetworkStream(socket);
-        try
-        {
-            stream =
-                usePlaintext || _host.Certificates is not { } certificates
-                    ? stream
-                    : await PeerTls.AuthenticateAsClientAsync(stream, CurrentEndpoint.Host, certificates, cancellation);
-        }
-        catch (AuthenticationException)
-        {
-            _tryPlaintextNext = !_host.RequiresTls;
-            ReportConnectionError("the peer does not accept TLS.");
-            return null;
-        }
-
-        IsPlaintext = stream is NetworkStream;
-        var isAccepted = false;
-        try
-        {
-            isAccepted = await TryHandshakeAsync(stream, cancellation);
-            return isAccepted ? stream : null;
-        }
-        finally
-        {
-            if (!isAccepted)
-            {
-                await stream.DisposeAsync();
-            }
-        }
-    }
-
+    /// <summary>Exchanges handshakes. Returns false if either side rejects the connection.</summary>
     private async Task<bool> TryHandshakeAsync(Stream stream, CancellationToken stop)
     {
         var request = _host.CreateOutgoingHandshake(_peerId);
@@ -273,11 +242,12 @@ internal sealed partial class PeerLink : IAsyncDisposable
         try
         {
             using var timeout = new CancellationTokenSource(DialTimeout, clock);
-            using var socket = await ConnectAsync(new HostConnector(clock), address, timeout.Token);
-            await using Stream plainStream = new NetworkStream(socket);
-            await using var stream = certificates is null
-                ? plainStream
-                : await PeerTls.AuthenticateAsClientAsync(plainStream, address.Host, certificates, timeout.Token);
+            await using var stream = await OpenStreamAsync(
+                new HostConnector(clock),
+                address,
+                certificates,
+                timeout.Token
+            );
             return await ExchangeHandshakesAsync(stream, handshake, timeout.Token);
         }
         catch (AuthenticationException)

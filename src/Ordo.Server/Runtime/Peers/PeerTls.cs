@@ -75,7 +75,7 @@ internal sealed record MemberCertificates(
 /// <summary>The client side of TLS between members.</summary>
 internal static class PeerTls
 {
-    /// <summary>Performs a mutual TLS handshake.</summary>
+    /// <summary>Performs a mutual TLS handshake. A failure closes the stream.</summary>
     /// <exception cref="IOException">The peer's certificate is invalid. The message gives the reason.</exception>
     /// <exception cref="AuthenticationException">The peer does not accept TLS.</exception>
     public static async Task<SslStream> AuthenticateAsClientAsync(
