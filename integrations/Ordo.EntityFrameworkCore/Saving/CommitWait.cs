@@ -23,7 +23,7 @@ internal sealed class CommitWait(TimeSpan limit)
     /// <summary>Notes that a run has stored numbers.</summary>
     public void RecordProgress() => Interlocked.Increment(ref _progress);
 
-#pragma warning disable VSTHRD002, VSTHRD003 // A run uses no synchronization context, and the wait is bounded.
+#pragma warning disable VSTHRD002 // A run uses no synchronization context, and the wait is bounded.
     public void Wait(Task run)
     {
         var progress = Progress;
@@ -48,7 +48,7 @@ internal sealed class CommitWait(TimeSpan limit)
             _stall = new Stall(run, progress);
         }
     }
-#pragma warning restore VSTHRD002, VSTHRD003
+#pragma warning restore VSTHRD002
 
     /// <param name="Progress">The progress when the wait for the run began.</param>
     private sealed record Stall(Task Run, long Progress);
