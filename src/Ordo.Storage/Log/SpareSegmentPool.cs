@@ -43,8 +43,6 @@ internal sealed class SpareSegmentPool : IDisposable
 
     public bool HasSpare => _readyFileNames.Count > 0;
 
-    public long DiskUsageBytes => ((long)_readyFileNames.Count * _segmentSizeBytes) + _preallocatedBytes;
-
     public SpareSegmentState PreallocateNextChunkIfNeeded()
     {
         if (HasSpare)

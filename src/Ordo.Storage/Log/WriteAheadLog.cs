@@ -51,14 +51,6 @@ public sealed partial class WriteAheadLog : IDisposable
 
     public ulong ActiveSegmentGeneration => ActiveSegment.Header.Generation;
 
-    public ulong OldestSegmentGeneration =>
-        _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveSegmentGeneration;
-
-    public long DiskUsageBytes =>
-        _closedSegments.Sum(segment => segment.Header.SegmentSizeBytes)
-        + ActiveSegment.Header.SegmentSizeBytes
-        + _spareSegments.DiskUsageBytes;
-
     private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
     public static bool Exists(IDisk disk)

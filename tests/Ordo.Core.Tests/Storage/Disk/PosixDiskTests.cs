@@ -204,7 +204,7 @@ public sealed class PosixDiskTests
         }
 
         Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegmentChunk());
-        Assert.InRange(log.DiskUsageBytes, 3 * 128 * 1024, 4 * 128 * 1024);
+        Assert.InRange(WalTestHelpers.MeasureFiles(disk), 3 * 128 * 1024, 4 * 128 * 1024);
         var store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
         Assert.Throws<DiskFullException>(() => store.Save(1, 1, writer => writer.Write(new byte[1_000_000])));
         Assert.All(disk.ListFiles(), name => Assert.StartsWith("wal-", name));

@@ -148,7 +148,10 @@ public sealed class WalCrashTests
         private void ReleaseSegments(WriteAheadLog log)
         {
             var cutoffGeneration = (ulong)
-                random.NextInRange((long)log.OldestSegmentGeneration, (long)log.ActiveSegmentGeneration);
+                random.NextInRange(
+                    (long)log.ActiveSegmentGeneration - log.SegmentCount + 1,
+                    (long)log.ActiveSegmentGeneration
+                );
             foreach (
                 var number in _flushedPayloadsByRecordNumber
                     .Keys.Where(number =>

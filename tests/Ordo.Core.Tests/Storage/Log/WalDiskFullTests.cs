@@ -66,11 +66,11 @@ public sealed class WalDiskFullTests
         var disk = new MemoryDisk();
         using var log = WalTestHelpers.OpenLog(disk, new WalOptions());
         Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegmentChunk());
-        Assert.Equal(17 * 1024 * 1024, log.DiskUsageBytes);
+        Assert.Equal(17 * 1024 * 1024, WalTestHelpers.MeasureFiles(disk));
         disk.CapacityBytes = (17 * 1024 * 1024) + 5;
         Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegmentChunk());
         Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
-        Assert.Equal(16 * 1024 * 1024, log.DiskUsageBytes);
+        Assert.Equal(16 * 1024 * 1024, WalTestHelpers.MeasureFiles(disk));
     }
 
     [Fact]

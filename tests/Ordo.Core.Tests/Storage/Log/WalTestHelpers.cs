@@ -92,6 +92,15 @@ internal static class WalTestHelpers
 
         Assert.Equal(last + 1, expected);
     }
+
+    /// <summary>Returns the total size of the files on a disk.</summary>
+    public static long MeasureFiles(IDisk disk) =>
+        disk.ListFiles()
+            .Sum(name =>
+            {
+                using var file = disk.OpenFile(name, FileAccess.Read);
+                return file.Length;
+            });
 }
 
 internal sealed record RecoveredRecord(ulong RecordNumber, ulong SegmentGeneration, byte[] Payload);

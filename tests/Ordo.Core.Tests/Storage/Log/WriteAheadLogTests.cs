@@ -91,7 +91,7 @@ public sealed class WriteAheadLogTests
         Assert.False(log.NeedsNewSegment(1900));
         Assert.True(log.NeedsNewSegment(2000));
         Assert.Equal(new WalPosition(2, 2, 64, 2096), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
-        Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveSegmentGeneration, log.OldestSegmentGeneration));
+        Assert.Equal((2, 2UL), (log.SegmentCount, log.ActiveSegmentGeneration));
     }
 
     [Fact]
@@ -177,8 +177,7 @@ public sealed class WriteAheadLogTests
             {
                 log.ReleaseSegmentsBefore(position.SegmentGeneration);
                 Assert.Equal(1, log.SegmentCount);
-                Assert.InRange(log.DiskUsageBytes, 4096, 3 * 4096);
-                Assert.Equal(log.DiskUsageBytes, disk.ListFiles().Sum(name => disk.ReadAllBytes(name).Length));
+                Assert.InRange(WalTestHelpers.MeasureFiles(disk), 4096, 3 * 4096);
             }
         }
 
