@@ -86,9 +86,10 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     /// <summary>Moves the reads of a failed barrier to the next barrier.</summary>
     public void OnBarrierFailed(long barrierId)
     {
-        if (RemoveInFlightBatch(barrierId) is { } batch)
+        if (_inFlightBatches.Find(batch => batch.BarrierId == barrierId) is { } failed)
         {
-            _readsAwaitingBarrierRequest.AddRange(batch.Reads);
+            _inFlightBatches.Remove(failed);
+            _readsAwaitingBarrierRequest.AddRange(failed.Reads);
         }
     }
 
@@ -182,18 +183,5 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
             )
         );
         return true;
-    }
-
-    private ReadBatch? RemoveInFlightBatch(long barrierId)
-    {
-        var index = _inFlightBatches.FindIndex(batch => batch.BarrierId == barrierId);
-        if (index < 0)
-        {
-            return null;
-        }
-
-        var batch = _inFlightBatches[index];
-        _inFlightBatches.RemoveAt(index);
-        return batch;
     }
 }

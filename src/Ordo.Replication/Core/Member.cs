@@ -557,23 +557,17 @@ public sealed class Member
             return;
         }
 
-        if (
-            _proposals.EnqueueOrReject(
-                new SubmitCommandInput(
-                    _budgetProposer,
-                    command,
-                    SessionRequestId: null,
-                    Instant.DistantFuture,
-                    Principal.System
-                ),
-                State
-            ) is
-            { } failure
-        )
+        if (ProposeOwnCommand(command, _budgetProposer) is { } failure)
         {
             _budgetProposer.OnFailed(failure);
         }
     }
+
+    private Failure? ProposeOwnCommand(Command command, ICommandCallback callback) =>
+        _proposals.EnqueueOrReject(
+            new SubmitCommandInput(callback, command, SessionRequestId: null, Instant.DistantFuture, Principal.System),
+            State
+        );
 
     /// <summary>
     /// Returns the largest budgets that every current and future voter supports, or null until they have all reported
@@ -1127,16 +1121,7 @@ public sealed class Member
             );
         }
 
-        var failure = _proposals.EnqueueOrReject(
-            new SubmitCommandInput(
-                NullCallback.Instance,
-                new RaiseFeatureLevelCommand(level),
-                SessionRequestId: null,
-                Instant.DistantFuture,
-                Principal.System
-            ),
-            State
-        );
+        var failure = ProposeOwnCommand(new RaiseFeatureLevelCommand(level), NullCallback.Instance);
         // No later command of this member overtakes this one, so they can already rely on the new level.
         _proposedFeatureLevel = failure is null ? level : _proposedFeatureLevel;
         return failure;

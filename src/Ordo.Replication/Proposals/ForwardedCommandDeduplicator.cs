@@ -55,35 +55,18 @@ internal sealed class ForwardedCommandDeduplicator
         var expected = forwarded.Incarnation == lastProposed.Incarnation ? lastProposed.Number + 1 : 1;
         if (forwarded.FirstCommandNumber > expected)
         {
-            return new ForwardRejected(
-                forwarded.Incarnation,
-                forwarded.Attempt,
-                expected,
-                HasMissingCommands: true,
-                Reason: null
-            );
+            return Reject(expected, hasMissingCommands: true, reason: null);
         }
 
         for (var offset = expected - forwarded.FirstCommandNumber; offset < (ulong)forwarded.Commands.Count; offset++)
         {
             var command = forwarded.Commands[(int)offset];
-            if (
-                !CommandCodec.IsValidCommandFromOrigin(
-                    new Origin(origin.WithoutGeneration, forwarded.Incarnation, forwarded.FirstCommandNumber + offset),
-                    command.Span,
-                    _modules,
-                    out var notifiesAllMembers
-                )
-            )
+            var number = forwarded.FirstCommandNumber + offset;
+            var id = new Origin(origin.WithoutGeneration, forwarded.Incarnation, number);
+            if (!CommandCodec.IsValidCommandFromOrigin(id, command.Span, _modules, out var notifiesAllMembers))
             {
                 // A malformed command must never reach the log, because no member could apply it.
-                return new ForwardRejected(
-                    forwarded.Incarnation,
-                    forwarded.Attempt,
-                    forwarded.FirstCommandNumber + offset,
-                    HasMissingCommands: false,
-                    MalformedCommandMessage
-                );
+                return Reject(number, hasMissingCommands: false, MalformedCommandMessage);
             }
 
             // Stamping a command with the cluster time copies the command, so stamp it only if the time has advanced.
@@ -98,19 +81,16 @@ internal sealed class ForwardedCommandDeduplicator
                 )
             )
             {
-                return new ForwardRejected(
-                    forwarded.Incarnation,
-                    forwarded.Attempt,
-                    forwarded.FirstCommandNumber + offset,
-                    HasMissingCommands: false,
-                    rejectionReason
-                );
+                return Reject(number, hasMissingCommands: false, rejectionReason);
             }
 
             _lastStampedClusterTimeMs = hasTimeAdvanced ? clusterTimeMs : _lastStampedClusterTimeMs;
-            lastProposed = (forwarded.Incarnation, forwarded.FirstCommandNumber + offset);
+            lastProposed = (forwarded.Incarnation, number);
         }
 
         return null;
+
+        ForwardRejected Reject(ulong expectedNumber, bool hasMissingCommands, string? reason) =>
+            new(forwarded.Incarnation, forwarded.Attempt, expectedNumber, hasMissingCommands, reason);
     }
 }

@@ -325,21 +325,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     {
         foreach (ref var proposal in PendingProposals)
         {
-            if (proposal.IsReportedAsOutcomeUnknown)
-            {
-                continue;
-            }
-
-            proposal.IsReportedAsOutcomeUnknown = true;
-            effects.CommandFailures.Add(
-                (
-                    proposal.Input.Callback,
-                    new Failure(
-                        FailureKind.OutcomeUnknown,
-                        $"{reason} The command may still take effect. Retry with the same idempotency key."
-                    )
-                )
-            );
+            ReportOutcomeUnknown(ref proposal, reason, effects);
         }
 
         _unnumberedCommands.FailAll(new Failure(FailureKind.Unavailable, reason), effects);
@@ -421,17 +407,17 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                 continue;
             }
 
+            ReportOutcomeUnknown(ref proposal, "No result arrived before the deadline.", effects);
+        }
+    }
+
+    private static void ReportOutcomeUnknown(ref Proposal proposal, string reason, MemberEffects effects)
+    {
+        if (!proposal.IsReportedAsOutcomeUnknown)
+        {
             proposal.IsReportedAsOutcomeUnknown = true;
-            effects.CommandFailures.Add(
-                (
-                    proposal.Input.Callback,
-                    new Failure(
-                        FailureKind.OutcomeUnknown,
-                        "No result arrived before the deadline. The command may still take effect. Retry with the "
-                            + "same idempotency key."
-                    )
-                )
-            );
+            var message = $"{reason} The command may still take effect. Retry with the same idempotency key.";
+            effects.CommandFailures.Add((proposal.Input.Callback, new Failure(FailureKind.OutcomeUnknown, message)));
         }
     }
 

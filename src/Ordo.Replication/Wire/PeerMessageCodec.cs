@@ -2,6 +2,7 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication.Wire.Protobuf;
 using Ordo.Storage;
+using static Ordo.Replication.Wire.RaftEntryCodec;
 
 namespace Ordo.Replication.Wire;
 
@@ -368,10 +369,6 @@ public static class PeerMessageCodec
         var length = reader.ReadLengthPrefixedBytes().Length;
         return payload.Slice(reader.Position - length, length);
     }
-
-    private static LogIndex ReadLogIndex(ref ByteReader reader) => RaftEntryCodec.ReadLogIndex(ref reader);
-
-    private static Term ReadTerm(ref ByteReader reader) => RaftEntryCodec.ReadTerm(ref reader);
 
     /// <summary>Writes the start of a Raft message, which consists of its kind, term and integer fields.</summary>
     private static void WriteRaftHeader(
