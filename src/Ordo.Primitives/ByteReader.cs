@@ -14,6 +14,9 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 
+    /// <summary>The whole input, including what has been read.</summary>
+    public readonly ReadOnlySpan<byte> Input => _bytes;
+
     public int Position { get; private set; }
     public bool HasFailed { get; private set; }
     public readonly int RemainingBytes => _bytes.Length - Position;
@@ -113,6 +116,14 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         }
 
         return (int)value;
+    }
+
+    /// <inheritdoc cref="ReadBoundedVarInt32"/>
+    public long ReadBoundedVarInt64(long max)
+    {
+        var value = ReadVarUInt64();
+        HasFailed |= value > (ulong)max;
+        return HasFailed ? 0 : (long)value;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

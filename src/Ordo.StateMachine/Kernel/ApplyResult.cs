@@ -41,7 +41,4 @@ public sealed class MalformedCommandException(ulong position, int length)
     : Exception(
         $"The entry of {length} bytes after position {position} is not a valid command. The log is corrupt, or a newer "
             + "version of Ordo wrote it."
-    )
-{
-    public ulong LastAppliedPosition { get; } = position;
-}
+    );

@@ -56,10 +56,4 @@ public interface IStateView
         Principal principal,
         out CommandResult result
     );
-
-    /// <summary>
-    /// Takes an in-memory snapshot of the state. This takes microseconds for a small state, and milliseconds for the
-    /// largest allowed state.
-    /// </summary>
-    StateSnapshot CreateSnapshot();
 }

@@ -39,13 +39,8 @@ public sealed class OrdoState : IStateView
 
     /// <summary>Creates an empty state.</summary>
     public OrdoState(ModuleSet modules)
-        : this(modules, modules.Limits) { }
-
-    internal OrdoState(StateLimits limits)
-        : this(OrdoModules.Default, limits) { }
-
-    internal OrdoState(ModuleSet modules, StateLimits limits)
     {
+        var limits = modules.Limits;
         Modules = modules;
         _core = new CoreModule(_tracker, modules.MaxFeatureLevel);
         _quotas = new QuotaTable(_tracker, limits);
@@ -286,7 +281,10 @@ public sealed class OrdoState : IStateView
         return (row.Incarnation, row.CommandNumber);
     }
 
-    /// <inheritdoc/>
+    /// <summary>
+    /// Takes an in-memory snapshot of the state. This takes microseconds for a small state, and milliseconds for the
+    /// largest allowed state.
+    /// </summary>
     public StateSnapshot CreateSnapshot() => new(this);
 
     /// <summary>Captures the history that must be saved with a snapshot of the current state.</summary>

@@ -59,7 +59,7 @@ public sealed class CommandDeduplicationTests
         _driver.NextIds();
         var hash = _driver.State.Hash;
         var exception = Assert.Throws<MalformedCommandException>(() => _driver.State.Apply([1, 2, 3]));
-        Assert.Equal(1UL, exception.LastAppliedPosition);
+        Assert.Contains("after position 1 ", exception.Message);
         Assert.Equal(hash, _driver.State.Hash);
     }
 

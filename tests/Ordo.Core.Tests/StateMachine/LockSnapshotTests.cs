@@ -183,7 +183,8 @@ public sealed class LockSnapshotTests
         snapshot.WriteBytes(driver.State.ToSnapshotBytes().AsSpan(..^EndRecordBytes));
         WriteSection(snapshot, "leases", leases);
         WriteSection(snapshot, "locks", claims);
-        new StateSnapshotLoader(new StateLimits { MaxLeases = 3, MaxLockClaims = 2 }).LoadChunk(snapshot.WrittenSpan);
+        var modules = OrdoModules.Default.WithLimits(new StateLimits { MaxLeases = 3, MaxLockClaims = 2 });
+        new StateSnapshotLoader(modules).LoadChunk(snapshot.WrittenSpan);
     }
 
     private static void WriteSection<TRecord>(ByteWriter snapshot, string name, TRecord[] records)

@@ -131,11 +131,6 @@ public sealed class ModuleTests
 
         public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) { }
 
-        public override bool TryLoadRecord(
-            byte kind,
-            ref ByteReader fields,
-            ReadOnlySpan<byte> record,
-            CommandContext context
-        ) => false;
+        public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context) => false;
     }
 }

@@ -62,7 +62,9 @@ public sealed class ReferenceStateModelTests
         HashSet<(ApplyOutcome Outcome, CommandResult Result)> seen
     )
     {
-        var state = new OrdoState(CounterModule.Modules.WithoutAuditLog(), RandomCommandWorkload.SmallStateLimits);
+        var state = new OrdoState(
+            CounterModule.Modules.WithoutAuditLog().WithLimits(RandomCommandWorkload.SmallStateLimits)
+        );
         var model = new ReferenceStateModel(RandomCommandWorkload.SmallStateLimits);
         for (var step = 0; step < CommandsPerSeed; step++)
         {

@@ -18,7 +18,7 @@ internal sealed class StateMachineDriver(OrdoState state)
         : this(new OrdoState(TestModules.Unaudited)) { }
 
     public StateMachineDriver(StateLimits limits)
-        : this(new OrdoState(TestModules.Unaudited, limits)) { }
+        : this(new OrdoState(TestModules.Unaudited.WithLimits(limits))) { }
 
     public OrdoState State { get; } = state;
 
@@ -147,10 +147,9 @@ internal static class TestModules
 internal static class SnapshotHelpers
 {
     /// <summary>Loads a new state from a snapshot, and attaches a copy of the history as its store.</summary>
-    public static OrdoState Reload(this OrdoState state, StateLimits? limits = null)
+    public static OrdoState Reload(this OrdoState state)
     {
-        var modules = limits is null ? state.Modules : state.Modules.WithLimits(limits);
-        var loaded = LoadStateFromSnapshot(state.ToSnapshotBytes(), modules);
+        var loaded = LoadStateFromSnapshot(state.ToSnapshotBytes(), state.Modules);
         loaded.History.AttachStore(state.CopyHistory((_, _) => true));
         return loaded;
     }
@@ -202,13 +201,6 @@ internal static class SnapshotHelpers
     public static OrdoState LoadStateFromSnapshot(byte[] snapshot, ModuleSet? modules = null)
     {
         var loader = new StateSnapshotLoader(modules ?? TestModules.Unaudited);
-        loader.LoadChunk(snapshot);
-        return loader.Complete();
-    }
-
-    public static OrdoState LoadStateFromSnapshot(byte[] snapshot, StateLimits limits)
-    {
-        var loader = new StateSnapshotLoader(limits);
         loader.LoadChunk(snapshot);
         return loader.Complete();
     }

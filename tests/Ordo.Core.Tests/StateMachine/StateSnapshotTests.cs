@@ -4,6 +4,10 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class StateSnapshotTests
 {
+    private static readonly ModuleSet SmallModules = OrdoModules.Default.WithLimits(
+        RandomCommandWorkload.SmallStateLimits
+    );
+
     /// <summary>The first half of the SHA-256 hash of the idempotency key "k".</summary>
     private const string KeyDigestHex = "8254C329A92850F6D539DD376F4816EE";
 
@@ -17,8 +21,8 @@ public sealed class StateSnapshotTests
         foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
-            var first = new OrdoState(RandomCommandWorkload.SmallStateLimits);
-            var second = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var first = new OrdoState(SmallModules);
+            var second = new OrdoState(SmallModules);
             for (var step = 0; step < CommandsPerSeed; step++)
             {
                 var bytes = workload.NextEncodedCommand();
@@ -38,15 +42,15 @@ public sealed class StateSnapshotTests
         {
             var random = new SeededRandom(seed);
             var workload = new RandomCommandWorkload(seed);
-            var original = new OrdoState(RandomCommandWorkload.SmallStateLimits);
-            var restored = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var original = new OrdoState(SmallModules);
+            var restored = new OrdoState(SmallModules);
             for (var step = 0; step < CommandsPerSeed; step++)
             {
                 if (random.NextBool(0.02))
                 {
                     var snapshot = original.ToSnapshotBytes();
                     restored.CompactHistory();
-                    restored = restored.Reload(RandomCommandWorkload.SmallStateLimits);
+                    restored = restored.Reload();
                     Assert.True(
                         snapshot.AsSpan().SequenceEqual(restored.ToSnapshotBytes()),
                         $"seed {seed}, step {step}: the snapshots differ"
@@ -71,7 +75,7 @@ public sealed class StateSnapshotTests
         foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
-            var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var state = new OrdoState(SmallModules);
             var captured = new List<(StateSnapshot Snapshot, byte[] Bytes)>();
             for (var step = 0; step < CommandsPerSeed; step++)
             {
@@ -95,7 +99,7 @@ public sealed class StateSnapshotTests
         foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
-            var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var state = new OrdoState(SmallModules);
             for (var step = 0; step < CommandsPerSeed; step++)
             {
                 workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);
@@ -116,7 +120,7 @@ public sealed class StateSnapshotTests
         var snapshot = state.ToSnapshotBytes();
         for (var round = 0; round < 50; round++)
         {
-            var loader = new StateSnapshotLoader(RandomCommandWorkload.SmallStateLimits);
+            var loader = new StateSnapshotLoader(SmallModules);
             for (var offset = 0; offset < snapshot.Length; )
             {
                 var length = Math.Min(snapshot.Length - offset, random.Next(random.NextBool(0.5) ? 4 : 200));
@@ -170,19 +174,13 @@ public sealed class StateSnapshotTests
         Assert.Throws<StateCorruptException>(() =>
             SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomCommandWorkload.SmallStateLimits with
-                {
-                    MaxSequences = state.Sequences.Count - 1,
-                }
+                SmallModules.WithLimits(SmallModules.Limits with { MaxSequences = state.Sequences.Count - 1 })
             )
         );
         Assert.Throws<StateCorruptException>(() =>
             SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomCommandWorkload.SmallStateLimits with
-                {
-                    MaxTopics = state.Topics.Count - 1,
-                }
+                SmallModules.WithLimits(SmallModules.Limits with { MaxTopics = state.Topics.Count - 1 })
             )
         );
     }
@@ -450,7 +448,7 @@ public sealed class StateSnapshotTests
     private static OrdoState CreatePopulatedState(ulong seed)
     {
         var workload = new RandomCommandWorkload(seed);
-        var state = new OrdoState(TestModules.Unaudited, RandomCommandWorkload.SmallStateLimits);
+        var state = new OrdoState(TestModules.Unaudited.WithLimits(RandomCommandWorkload.SmallStateLimits));
         while (
             state.Position < 200
             || Math.Min(
@@ -470,7 +468,7 @@ public sealed class StateSnapshotTests
     {
         try
         {
-            SnapshotHelpers.LoadStateFromSnapshot(snapshot, RandomCommandWorkload.SmallStateLimits);
+            SnapshotHelpers.LoadStateFromSnapshot(snapshot, SmallModules);
             return false;
         }
         catch (Exception failure) when (failure is StateCorruptException or SnapshotFormatException)

@@ -102,7 +102,7 @@ public sealed class WorkloadTests
                 type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             )
             .Where(method => !method.IsSpecialName)
-            .Where(method => method.Name is not (nameof(IStateView.GetView) or nameof(IStateView.CreateSnapshot)))
+            .Where(method => method.Name != nameof(IStateView.GetView))
             .Select(method => $"{method.DeclaringType!.Name}.{method.Name}")
             .ToList();
 

@@ -49,12 +49,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(_counter.CaptureSnapshot());
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         var value = fields.ReadVarInt64();
         if (kind != CounterRecordKind || !fields.IsFullyConsumed || value <= 0 || Value != 0)

@@ -78,12 +78,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         parts.Add(_userRevocations.CaptureSnapshot());
     }
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    ) =>
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context) =>
         (AccessRecordKind)kind switch
         {
             AccessRecordKind.User => TryLoadUser(ref fields),

@@ -68,12 +68,7 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind > previousKind || (kind == previousKind && kind == (byte)CoreRecordKind.LastAppliedCommand);
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         switch ((CoreRecordKind)kind)
         {

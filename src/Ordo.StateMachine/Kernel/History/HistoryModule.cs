@@ -276,12 +276,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind > previousKind || (kind == previousKind && kind != (byte)HistoryRecordKind.LastScope);
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         switch ((HistoryRecordKind)kind)
         {

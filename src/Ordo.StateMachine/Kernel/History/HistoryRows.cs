@@ -60,7 +60,7 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
     private const int DiskBytesPerItem = 24;
 
     /// <summary>Bounds the totals in a snapshot, so that their sums cannot overflow.</summary>
-    private const ulong MaxTotal = 1UL << 50;
+    private const long MaxTotal = 1L << 50;
 
     public bool IsExpiring => Counts.ExpiringKeys > 0;
 
@@ -90,12 +90,12 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
         new(
             new BucketId(reader.ReadVarUInt64(), reader.ReadVarInt64(), reader.ReadVarUInt64()),
             new HistoryCounts(
-                ReadTotal(ref reader),
-                ReadTotal(ref reader),
-                ReadTotal(ref reader),
-                ReadTotal(ref reader)
+                reader.ReadBoundedVarInt64(MaxTotal),
+                reader.ReadBoundedVarInt64(MaxTotal),
+                reader.ReadBoundedVarInt64(MaxTotal),
+                reader.ReadBoundedVarInt64(MaxTotal)
             ),
-            ReadTotal(ref reader),
+            reader.ReadBoundedVarInt64(MaxTotal),
             reader.ReadUInt64()
         );
 
@@ -111,16 +111,5 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
         writer.WriteVarUInt64((ulong)Counts.Messages);
         writer.WriteVarUInt64((ulong)ValueBytes);
         writer.WriteUInt64(HashSum);
-    }
-
-    private static long ReadTotal(ref ByteReader reader)
-    {
-        var total = reader.ReadVarUInt64();
-        if (total > MaxTotal)
-        {
-            reader.MarkFailed();
-        }
-
-        return (long)total;
     }
 }

@@ -1,4 +1,3 @@
-using System;
 using System.Collections.Generic;
 using Ordo.Primitives;
 
@@ -64,9 +63,6 @@ internal abstract class StateModule
     /// </remarks>
     public abstract void CaptureSnapshot(ICollection<ISnapshotPart> parts);
 
-    /// <summary>Starts to load a section. Returns false if the module cannot read this version.</summary>
-    public virtual bool TryBeginSection(byte version) => version == SectionVersion;
-
     /// <summary>
     /// Returns whether a snapshot record of one kind may follow a record of another kind. For the first record of the
     /// section, <paramref name="previousKind"/> is 0.
@@ -80,15 +76,9 @@ internal abstract class StateModule
     /// Loads one record of the module's section. Returns false if it is invalid or of an unknown kind.
     /// </summary>
     /// <param name="kind">The first byte of the record. Each module defines its own kinds, from 1 to 254.</param>
-    /// <param name="fields">The rest of the record. The module must read all of it.</param>
-    /// <param name="record">The whole record.</param>
+    /// <param name="fields">Reads the record, and has read the kind. The module must read all the rest.</param>
     /// <param name="context">The position and cluster time of the snapshot.</param>
-    public abstract bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    );
+    public abstract bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context);
 
     /// <summary>
     /// Checks what no single record can show, such as that none is missing. The loader calls this method after the

@@ -123,12 +123,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
             ? kind > previousKind
             : kind >= previousKind;
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    ) =>
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context) =>
         (QuotaRecordKind)kind switch
         {
             QuotaRecordKind.MemoryBudget => MemoryBudget.IsValid(_memory.LoadSize(ref fields)),

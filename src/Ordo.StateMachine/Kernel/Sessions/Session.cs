@@ -42,21 +42,20 @@ internal sealed class Session(RecordTracker tracker, SessionRow row, UserSession
     public bool TryFindResponse(ulong number, out StoredResponse response)
     {
         var index = FindResponseIndex(number);
-        var found = index < _responses.Count && _responses[index].RequestNumber == number;
-        response = found ? _responses[index] : default;
-        return found;
+        response = index >= 0 ? _responses[index] : default;
+        return index >= 0;
     }
 
     /// <summary>Stores a response. The request number must not have a response yet.</summary>
     public void AddResponse(StoredResponse response)
     {
         var index = FindResponseIndex(response.RequestNumber);
-        if (index < _responses.Count && _responses[index].RequestNumber == response.RequestNumber)
+        if (index >= 0)
         {
             throw new UnreachableException($"Request {response.RequestNumber} of session {Row.Id} was executed twice.");
         }
 
-        _responses.Insert(index, response);
+        _responses.Insert(~index, response);
         var usage = MemoryFootprint.ForStoredResponse(response.Bytes.Length);
         Account(Hash64.Compute(response.Bytes, Row.Id), usage);
         owner.OnResponseStored(this, usage.MemoryBytes);
@@ -99,7 +98,8 @@ internal sealed class Session(RecordTracker tracker, SessionRow row, UserSession
     {
         _responseHashSum += hashChange;
         _responseUsage = _responseUsage.Plus(usageChange);
-        Tracker.Add(new RecordSummary(hashChange, new Charge(QuotaResource.Responses, Row.OwnerUserId, usageChange)));
+        Tracker.AddHash(hashChange);
+        Tracker.AddCharge(new Charge(QuotaResource.Responses, Row.OwnerUserId, usageChange));
     }
 
     /// <summary>Releases the memory that is left over from a burst of requests.</summary>
@@ -112,30 +112,15 @@ internal sealed class Session(RecordTracker tracker, SessionRow row, UserSession
         }
     }
 
-    /// <summary>Returns the index of a request number, or the index at which it would be inserted.</summary>
-    private int FindResponseIndex(ulong number)
+    /// <summary>Returns the index of a request, or the bitwise complement of the index at which it belongs.</summary>
+    private int FindResponseIndex(ulong number) =>
+        _responses.Count == 0 || HighestStoredRequestNumber < number
+            ? ~_responses.Count
+            : CollectionsMarshal.AsSpan(_responses).BinarySearch(new SearchKey(number));
+
+    private readonly struct SearchKey(ulong number) : IComparable<StoredResponse>
     {
-        if (_responses.Count == 0 || HighestStoredRequestNumber < number)
-        {
-            return _responses.Count;
-        }
-
-        int low = 0,
-            high = _responses.Count;
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (_responses[middle].RequestNumber < number)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
-        }
-
-        return low;
+        public int CompareTo(StoredResponse other) => number.CompareTo(other.RequestNumber);
     }
 }
 

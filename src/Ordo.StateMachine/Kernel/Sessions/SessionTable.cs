@@ -210,12 +210,7 @@ internal sealed partial class SessionTable(
     /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) => true;
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         switch ((SessionRecordKind)kind)
         {
@@ -225,7 +220,7 @@ internal sealed partial class SessionTable(
                     && TryLoadSession(session, context);
             case SessionRecordKind.StoredResponse:
                 fields.ReadBytes(fields.RemainingBytes);
-                return TryLoadResponse(record);
+                return TryLoadResponse(fields.Input);
             default:
                 return false;
         }

@@ -24,8 +24,6 @@ public sealed class StateSnapshotLoader
     /// <param name="modules">The modules of the state, or null for <see cref="OrdoModules.Default"/>.</param>
     public StateSnapshotLoader(ModuleSet? modules = null) => _state = new OrdoState(modules ?? OrdoModules.Default);
 
-    internal StateSnapshotLoader(StateLimits limits) => _state = new OrdoState(limits);
-
     /// <summary>The hash of the records that have been loaded so far. The end record must contain it.</summary>
     internal ulong ContentHash => _state.Hash.ContentHash;
 
@@ -135,7 +133,7 @@ public sealed class StateSnapshotLoader
         {
             StateSnapshot.SectionHeaderKind => TryBeginSection(ref reader),
             StateSnapshot.EndKind => IsValidEndRecord(ref reader),
-            _ => TryLoadModuleRecord(kind, ref reader, record),
+            _ => TryLoadModuleRecord(kind, ref reader),
         };
         if (!isValid || !reader.IsFullyConsumed)
         {
@@ -166,7 +164,7 @@ public sealed class StateSnapshotLoader
         }
 
         var module = _state.Registry.Modules[index];
-        if (!module.TryBeginSection(version))
+        if (version != module.SectionVersion)
         {
             throw new SnapshotFormatException(
                 $"The snapshot has version {version} of the section '{name}', but this version of Ordo supports "
@@ -195,7 +193,7 @@ public sealed class StateSnapshotLoader
         );
     }
 
-    private bool TryLoadModuleRecord(byte kind, ref ByteReader fields, ReadOnlySpan<byte> record)
+    private bool TryLoadModuleRecord(byte kind, ref ByteReader fields)
     {
         if (_sectionIndex < 0)
         {
@@ -204,12 +202,7 @@ public sealed class StateSnapshotLoader
 
         var module = _state.Registry.Modules[_sectionIndex];
         return module.CanRecordFollow(_lastKind, kind)
-            && module.TryLoadRecord(
-                kind,
-                ref fields,
-                record,
-                new CommandContext(_state.Position, _state.ClusterTimeMs)
-            );
+            && module.TryLoadRecord(kind, ref fields, new CommandContext(_state.Position, _state.ClusterTimeMs));
     }
 
     private bool IsValidEndRecord(ref ByteReader reader) =>

@@ -83,18 +83,6 @@ internal sealed class RecordTracker
         }
     }
 
-    public void Add(in RecordSummary records)
-    {
-        AddHash(records.HashSum);
-        AddCharge(records.Charge);
-    }
-
-    public void Remove(in RecordSummary records)
-    {
-        AddHash(0 - records.HashSum);
-        AddCharge(records.Charge, factor: -1);
-    }
-
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong Hash(ReadOnlySpan<byte> record)
     {

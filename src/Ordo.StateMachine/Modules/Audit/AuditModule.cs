@@ -139,12 +139,7 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) { }
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    ) => false;
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context) => false;
 
     private static bool IsResourceAction(string action) =>
         ResourceActionPrefixes.Any(prefix => action.StartsWith(prefix, StringComparison.Ordinal));

@@ -90,12 +90,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
         parts.Add(new RowsSnapshotPart<LeaseState>([.. _leasesById.Values], static (x, y) => x.Id.CompareTo(y.Id)));
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         var lease = LeaseState.Read(ref fields);
         var isValid =

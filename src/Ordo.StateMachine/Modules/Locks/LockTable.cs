@@ -114,12 +114,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
                 : string.CompareOrdinal(x.LockName, y.LockName);
     }
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         var claim = LockClaim.Read(ref fields);
         var isValid =

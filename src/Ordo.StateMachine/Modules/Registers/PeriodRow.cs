@@ -98,21 +98,23 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
             return default;
         }
 
-        var startId = ReadAtMost(long.MaxValue, ref reader);
-        var count = ReadAtMost(long.MaxValue - startId, ref reader);
+        var startId = reader.ReadBoundedVarInt64(long.MaxValue);
+        var count = reader.ReadBoundedVarInt64(long.MaxValue - startId);
         return new PeriodRow
         {
             Key = key.Value,
             StartId = startId,
             LastIssuedId = startId + count - 1,
-            VoidedCount = ReadAtMost(count, ref reader),
-            SkippedCount = ReadAtMost(count, ref reader),
-            RestoredCount = ReadAtMost(count, ref reader),
+            VoidedCount = reader.ReadBoundedVarInt64(count),
+            SkippedCount = reader.ReadBoundedVarInt64(count),
+            RestoredCount = reader.ReadBoundedVarInt64(count),
             FirstNumberDate = ReadDate(key.Value.StartDate, ref reader),
             LastDocumentDate = ReadDate(key.Value.StartDate, ref reader),
             LastNumberDate = ReadDate(key.Value.StartDate, ref reader),
-            KeysExpireAtMs = ReadAtMost(CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs, ref reader),
-            ClosedAtMs = ReadAtMost(CommandCodec.MaxUnixTimeMs, ref reader),
+            KeysExpireAtMs = reader.ReadBoundedVarInt64(
+                CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs
+            ),
+            ClosedAtMs = reader.ReadBoundedVarInt64(CommandCodec.MaxUnixTimeMs),
             OwnerUserId = reader.ReadVarUInt64(),
         };
     }
@@ -124,17 +126,5 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
     {
         var dayInPeriod = reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber - periodStart.DayNumber);
         return dayInPeriod == 0 ? default : periodStart.AddDays(dayInPeriod - 1);
-    }
-
-    private static long ReadAtMost(long max, ref ByteReader reader)
-    {
-        var value = reader.ReadVarUInt64();
-        if (value > (ulong)max)
-        {
-            reader.MarkFailed();
-            return 0;
-        }
-
-        return (long)value;
     }
 }

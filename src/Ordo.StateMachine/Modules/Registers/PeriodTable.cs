@@ -53,12 +53,14 @@ internal sealed class PeriodTable(RecordTracker tracker)
         }
         else
         {
-            tracker.Remove(Summarize(replaced, row.OwnerUserId));
+            tracker.AddHash(0 - tracker.Hash(replaced));
+            tracker.AddCharge(GetCharge(replaced, row.OwnerUserId), factor: -1);
         }
 
-        tracker.Add(Summarize(record, row.OwnerUserId));
+        tracker.AddHash(tracker.Hash(record));
+        tracker.AddCharge(GetCharge(record, row.OwnerUserId));
     }
 
-    private RecordSummary Summarize(byte[] record, ulong owner) =>
-        new(tracker.Hash(record), new(QuotaResource.Registers, owner, RegisterFootprint.ForPeriod(record.Length)));
+    private static Charge GetCharge(byte[] record, ulong owner) =>
+        new(QuotaResource.Registers, owner, RegisterFootprint.ForPeriod(record.Length));
 }

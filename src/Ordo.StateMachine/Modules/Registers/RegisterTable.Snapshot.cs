@@ -20,12 +20,7 @@ internal sealed partial class RegisterTable
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind || kind == (byte)RegisterRecordKind.Register;
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         if (kind == (byte)RegisterRecordKind.Register)
         {

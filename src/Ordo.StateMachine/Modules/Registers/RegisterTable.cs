@@ -52,15 +52,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     )
         where TCommand : RegisterCommand =>
         (command, context) =>
-        {
-            var sequence = _sequences.Find(command.RegisterName);
-            return sequence switch
-            {
-                null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
-                { NumberRegister: { } register } => execute(register, command, context),
-                _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
-            };
-        };
+            _sequences.Find(command.RegisterName)?.NumberRegister is { } register
+                ? execute(register, command, context)
+                : CommandResult.FromStatus(GetMissingStatus(command.RegisterName));
 
     /// <summary>
     /// Issues the next numbers in the period of the document date, or returns the stored result if the idempotency key

@@ -64,7 +64,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             && _idempotencyKeys.Find(sequence.Row.Name, key, context.ClusterTimeMs) is { } keyRecord
         )
         {
-            return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
+            return keyRecord.Fingerprint == RequestFingerprint.Of(request.IdCount, request.CreateIfMissing)
+                ? CreateStoredResult(sequence.Row.Step, keyRecord) with
+                {
+                    Replay = ReplaySource.IdempotencyKey,
+                }
+                : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
         }
 
         var keyCount = key is null ? 0 : 1;
@@ -345,10 +350,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return null;
         }
 
-        return CreateReplayedResult(sequence.Row, record) with
-        {
-            Replay = ReplaySource.None,
-        };
+        return CreateStoredResult(sequence.Row.Step, record);
     }
 
     public IReadOnlyList<SequenceState> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
@@ -373,12 +375,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         parts.Add(_autoCreateDisabled.CaptureSnapshot());
     }
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         switch ((SequenceRecordKind)kind)
         {
@@ -430,26 +427,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
-    private static CommandResult ReplayResultOrRejectKeyReuse(
-        in SequenceState row,
-        IdempotencyRecord keyRecord,
-        in NextIdsFields request
-    )
-    {
-        var (fingerprint, _, expiresAtMs) = keyRecord;
-        return fingerprint == RequestFingerprint.Of(request.IdCount, request.CreateIfMissing)
-            ? CreateReplayedResult(row, keyRecord)
-            : new ReusedIdempotencyKey(expiresAtMs).ToResult();
-    }
-
-    private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
-    {
-        var (fingerprint, first, expiresAtMs) = keyRecord;
-        return CreateSuccessResult(row.Step, first, RequestFingerprint.GetIdCount(fingerprint), expiresAtMs) with
-        {
-            Replay = ReplaySource.IdempotencyKey,
-        };
-    }
+    private static CommandResult CreateStoredResult(long step, IdempotencyRecord key) =>
+        CreateSuccessResult(step, key.First, RequestFingerprint.GetIdCount(key.Fingerprint), key.ExpiresAtMs);
 
     private static CommandResult CreateSuccessResult(long step, long first, int count, long keyExpiresAtMs) =>
         CommandResult.Ok(new IssuedIds(first, ComputeLastId(step, first, count), step, keyExpiresAtMs));

@@ -120,10 +120,7 @@ internal sealed partial class TopicTable
             return null;
         }
 
-        return CreateReplayedResult(keyRecord, publish.Messages.Count) with
-        {
-            Replay = ReplaySource.None,
-        };
+        return CreateStoredResult(keyRecord, publish.Messages.Count);
     }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
@@ -143,12 +140,7 @@ internal sealed partial class TopicTable
             _ => kind >= previousKind,
         };
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
         if (kind == (byte)TopicRecordKind.Topic)
         {

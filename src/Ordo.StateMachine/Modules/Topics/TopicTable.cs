@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Ordo.Primitives;
 
@@ -67,13 +66,13 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
         registry.AddCommand(CreateTopicCommand.Definition, CreateOrConfirm);
-        registry.AddCommand(UpdateRetentionCommand.Definition, UpdateRetention);
-        registry.AddCommand(ExpireTopicKeysCommand.Definition, ExpireKeys);
-        registry.AddCommand(DeleteTopicCommand.Definition, Remove);
-        registry.AddCommand(TrimTopicCommand.Definition, Trim);
-        registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
-        registry.AddCommand(CheckpointPartCommand.Definition, AddCheckpointPart);
-        registry.AddCommand(SealCheckpointCommand.Definition, SealCheckpoint);
+        AddTopicCommand(registry, UpdateRetentionCommand.Definition, UpdateRetention);
+        AddTopicCommand(registry, ExpireTopicKeysCommand.Definition, ExpireKeys);
+        AddTopicCommand(registry, DeleteTopicCommand.Definition, Remove);
+        AddTopicCommand(registry, TrimTopicCommand.Definition, Trim, static command => command.TopicId);
+        AddTopicCommand(registry, SkipMessageCommand.Definition, SkipMessage, static command => command.TopicId);
+        AddTopicCommand(registry, CheckpointPartCommand.Definition, AddCheckpointPart);
+        AddTopicCommand(registry, SealCheckpointCommand.Definition, SealCheckpoint, static command => command.TopicId);
         registry.AddResults(PublishedOffsets.Definition, NearestOffset.Definition, CreatedTopic.Definition);
         registry.AddView<ITopicsView>(this);
         Consumers.Register(registry);
@@ -98,21 +97,21 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         Consumers.OnRestore(restoredTopics, context);
     }
 
-    /// <summary>
-    /// Finds a topic by name. If the topic is missing or has the wrong ID, returns false and provides the error in
-    /// <paramref name="rejection"/>.
-    /// </summary>
-    /// <param name="topicId">The ID that the topic must have, or 0 for any.</param>
-    private bool TryFindTopic(
-        string name,
-        ulong topicId,
-        [NotNullWhen(true)] out Topic? topic,
-        out CommandResult rejection
+    /// <summary>Registers a command that needs an existing topic.</summary>
+    /// <param name="getTopicId">Returns the ID that the topic must have, or 0 for any.</param>
+    private void AddTopicCommand<TCommand>(
+        ModuleRegistry registry,
+        CommandDefinition<TCommand> definition,
+        Func<TCommand, Topic, CommandContext, CommandResult> execute,
+        Func<TCommand, ulong>? getTopicId = null
     )
-    {
-        rejection = CommandResult.FromStatus(topicId == 0 ? CommandStatus.TopicNotFound : CommandStatus.TopicReplaced);
-        return _topics.TryGet(name, out topic) && (topicId == 0 || topicId == topic.Row.Id);
-    }
+        where TCommand : TopicCommand => registry.AddCommand(definition, (command, context) =>
+        {
+            var topicId = getTopicId?.Invoke(command) ?? 0;
+            return FindTopic(command.TopicName) is { } topic && (topicId == 0 || topicId == topic.Row.Id)
+                ? execute(command, topic, context)
+                : CommandResult.FromStatus(topicId == 0 ? CommandStatus.TopicNotFound : CommandStatus.TopicReplaced);
+        });
 
     private CommandResult Publish(in EncodedCommand command, CommandContext context)
     {
@@ -131,7 +130,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         if (topic is not null && _idempotencyKeys.Find(topic.KeyScope, key, context.ClusterTimeMs) is { } keyRecord)
         {
             return keyRecord.Fingerprint == fingerprint
-                ? CreateReplayedResult(keyRecord, request.MessageCount)
+                ? CreateStoredResult(keyRecord, request.MessageCount) with
+                {
+                    Replay = ReplaySource.IdempotencyKey,
+                }
                 : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
         }
 
@@ -198,13 +200,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return mismatch?.ToResult() ?? CommandResult.Ok(new CreatedTopic(AlreadyExisted: true));
     }
 
-    private CommandResult UpdateRetention(UpdateRetentionCommand request, CommandContext context)
+    private CommandResult UpdateRetention(UpdateRetentionCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         var keyRetentionMs = request.KeyRetentionMs ?? topic.Row.KeyRetentionMs;
         topic.Update(
             topic.Row with
@@ -234,24 +231,14 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
     }
 
-    private CommandResult ExpireKeys(ExpireTopicKeysCommand request, CommandContext context)
+    private CommandResult ExpireKeys(ExpireTopicKeysCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         services.History.Delete(topic.KeyScope);
         return CommandResult.Ok();
     }
 
-    private CommandResult Remove(DeleteTopicCommand request, CommandContext context)
+    private CommandResult Remove(DeleteTopicCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         if (topic.NextMessageExpiry is { } expiry)
         {
             _messageExpiryQueue.Remove(expiry);
@@ -262,13 +249,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok();
     }
 
-    private CommandResult Trim(TrimTopicCommand request, CommandContext context)
+    private CommandResult Trim(TrimTopicCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         var messages = topic.Messages;
         if (request.BeforeOffset > messages.NextOffset)
         {
@@ -280,13 +262,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok();
     }
 
-    private CommandResult SkipMessage(SkipMessageCommand request, CommandContext context)
+    private CommandResult SkipMessage(SkipMessageCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         var offset = request.Offset;
         if (offset < topic.Messages.FirstOffset || offset >= topic.Messages.NextOffset)
         {
@@ -313,13 +290,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok();
     }
 
-    private CommandResult AddCheckpointPart(CheckpointPartCommand request, CommandContext context)
+    private CommandResult AddCheckpointPart(CheckpointPartCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         // A checkpoint decides which messages are trimmed, so a writer must not be able to add one to just any topic.
         if (!topic.Row.Retention.RequireCheckpoint)
         {
@@ -362,13 +334,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok();
     }
 
-    private CommandResult SealCheckpoint(SealCheckpointCommand request, CommandContext context)
+    private CommandResult SealCheckpoint(SealCheckpointCommand request, Topic topic, CommandContext context)
     {
-        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
         if (
             topic.Upload is not { } upload
             || upload.UploadId != request.UploadId
@@ -450,13 +417,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return topic;
     }
 
-    private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)
-    {
-        return CommandResult.Ok(
-            new PublishedOffsets(keyRecord.First, keyRecord.First + count - 1, keyRecord.ExpiresAtMs)
-        ) with
-        {
-            Replay = ReplaySource.IdempotencyKey,
-        };
-    }
+    private static CommandResult CreateStoredResult(IdempotencyRecord keyRecord, int count) =>
+        CommandResult.Ok(new PublishedOffsets(keyRecord.First, keyRecord.First + count - 1, keyRecord.ExpiresAtMs));
 }

@@ -77,13 +77,9 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(new SnapshotPart(_committed));
 
-    public override bool TryLoadRecord(
-        byte kind,
-        ref ByteReader fields,
-        ReadOnlySpan<byte> record,
-        CommandContext context
-    )
+    public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)
     {
+        var record = fields.Input;
         var path = TreeKey.ReadPath(ref fields);
         var rest = fields.ReadBytes(fields.RemainingBytes);
         if (!TreePath.IsValid(path))
