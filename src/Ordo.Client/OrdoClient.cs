@@ -66,6 +66,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         );
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
+        MessageWaits = new MessageWaitLimit(transport);
         Leases = new LeasePool(UnaryInvoker, ConnectionManager, transport, settings, Logger, _closing);
         Initializer = new InitializationInvoker(UnaryInvoker, transport, settings, _closing);
         Admin = new OrdoAdmin(this);
@@ -87,6 +88,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriteInvoker WriteInvoker { get; }
     internal LongPollInvoker LongPollInvoker { get; }
+
+    internal MessageWaitLimit MessageWaits { get; }
 
     internal InitializationInvoker Initializer { get; }
 

@@ -80,6 +80,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
     {
         ClientLimits.CheckPage(limit, wait);
         client.UnaryInvoker.ThrowIfClosed();
+        using var counted = wait > TimeSpan.Zero ? client.MessageWaits.Enter() : null;
         var reply = await client
             .UnaryInvoker.InvokePollAsync(
                 static (member, request, options) => member.Consumers.FetchMessagesAsync(request, options),

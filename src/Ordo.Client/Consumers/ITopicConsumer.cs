@@ -59,7 +59,10 @@ public interface ITopicConsumer
     /// </remarks>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages. The enumeration ends only with an exception, such as a cancellation.</returns>
-    /// <exception cref="OrdoRejectedException">The consumer or topic was deleted, or the fence is stale.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The consumer or topic was deleted, the fence is stale, or the client already has 400 subscriptions and calls
+    /// that wait for messages.
+    /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">Messages that it has not acknowledged were trimmed.</exception>
     /// <exception cref="OrdoUnavailableException">
     /// The read could not begin before the timeout, or the embedded member has stopped.
@@ -73,7 +76,9 @@ public interface ITopicConsumer
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The page. Process its messages, and then acknowledge its ack ID if it has one.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The consumer does not exist.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The consumer does not exist, or the client already has 400 subscriptions and calls that wait for messages.
+    /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">Messages that it has not acknowledged were trimmed.</exception>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<ConsumerMessagePage> FetchAsync(

@@ -103,7 +103,8 @@ public interface ITopic
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The topic was deleted, or it does not exist and this handle was created with <c>mustExist</c>.
+    /// The topic was deleted, or it does not exist and this handle was created with <c>mustExist</c>. The call is also
+    /// rejected if the client already has 400 subscriptions and calls that wait for messages.
     /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond the end of the topic.
@@ -127,7 +128,9 @@ public interface ITopic
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The page. It is empty if no message arrived in time.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The topic does not exist, or the client already has 400 subscriptions and calls that wait for messages.
+    /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The topic cannot be read from the requested position.
     /// </exception>

@@ -74,6 +74,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         var next = start.ToProto(nameof(start));
+        using var counted = client.MessageWaits.Enter();
 
         // Fetch the topic's ID first, and put it in the cursor. Otherwise, a watch that reconnects before its first
         // message could not detect that the topic was recreated in the meantime.
@@ -121,6 +122,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         var position = start.ToProto(nameof(start));
         ClientLimits.CheckPage(limit, wait);
         client.UnaryInvoker.ThrowIfClosed();
+        using var counted = wait > TimeSpan.Zero ? client.MessageWaits.Enter() : null;
         var reply = await client
             .UnaryInvoker.InvokePollAsync(
                 static (member, request, call) => member.Topics.ReadMessagesAsync(request, call),
