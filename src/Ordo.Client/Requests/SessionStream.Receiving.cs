@@ -323,7 +323,7 @@ internal sealed partial class SessionStream
 
     private void HandleReply(PendingRequest request, ResponseItem item)
     {
-        if (item.NextForKeys is { } keyed && (keyed.IssuedKeys & (1UL << request.IndexInGroup!.Value)) == 0)
+        if (MustBeSentAlone(request, item))
         {
             RemoveRequest(request);
             _unservedRequests.Push(request);
@@ -341,8 +341,22 @@ internal sealed partial class SessionStream
         }
     }
 
+    /// <summary>Whether the group certainly had no effect for this request, which may still succeed alone.</summary>
+    private static bool MustBeSentAlone(PendingRequest request, ResponseItem item)
+    {
+        if (item.NextForKeys is { } keyed)
+        {
+            return (keyed.IssuedKeys & (1UL << request.IndexInGroup!.Value)) == 0;
+        }
+
+        // The whole group does not fit. While an earlier attempt is in doubt, only the identical item may be sent.
+        return request.Group.IsMerged
+            && item.Problem?.GetErrorCode() is { } code and (OrdoErrorCode.Exhausted or OrdoErrorCode.QuotaExceeded)
+            && !request.Outcome.AfterError(code, hasSession: true).MayHaveTakenEffect;
+    }
+
     /// <summary>Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.</summary>
-    /// <remarks>They need new numbers, because the session has stored the responses of their groups.</remarks>
+    /// <remarks>They need new numbers, because the session may have stored the responses of their groups.</remarks>
     private void RequeueUnservedRequests()
     {
         while (_unservedRequests.TryPop(out var request))
@@ -381,13 +395,6 @@ internal sealed partial class SessionStream
             _mustReplaceStream = true;
             mustRetry |= !request.HasRetriedWithNewToken;
             request.HasRetriedWithNewToken = true;
-        }
-        else if (code == OrdoErrorCode.Exhausted && request.RequestNumber != item.RequestNumber)
-        {
-            // Too few IDs are left for the whole group, so its last request is rejected. The others may still get an
-            // ID, and are sent again separately.
-            request.IsMergeable = false;
-            mustRetry = true;
         }
 
         if (!mustRetry && item.Problem.ToRejectionOrNull() is { } rejection)

@@ -161,7 +161,23 @@ public sealed class RequestMergingTests : IAsyncLifetime
         );
         Assert.Equal(OrdoErrorCode.Exhausted, rejection.ErrorCode);
         var ids = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
-        Assert.Equal([long.MaxValue - 1, long.MaxValue], ids.Order());
+        Assert.Equal([long.MaxValue - 1, long.MaxValue], ids);
+        Assert.Equal([(5UL, 5U), (6UL, 1U), (7UL, 1U), (8UL, 1U), (9UL, 1U), (10UL, 1U)], _receivedItems);
+    }
+
+    [Fact]
+    public async Task Quota_does_not_split_a_group_whose_earlier_attempt_may_have_been_executed()
+    {
+        HandleFirstItem(NextIdRequestHandling.ApplyAndReplyOutcomeUnknown);
+        Member.NextIdReplyOverride = item =>
+            _receivedItems.Count == 2 ? FakeCluster.CreateErrorReply(item, OrdoErrorCode.QuotaExceeded) : null;
+        var calls = StartCalls(3);
+        _mayConnect.SetResult();
+
+        var ids = await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls));
+
+        Assert.Equal([1, 2, 3], ids);
+        Assert.Equal([(3UL, 3U), (3UL, 3U), (3UL, 3U)], _receivedItems);
     }
 
     private List<Task<long>> StartCalls(int count) =>

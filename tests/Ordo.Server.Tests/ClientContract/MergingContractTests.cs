@@ -53,6 +53,22 @@ public sealed class MergingContractTests : IAsyncLifetime
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Error_of_an_exhausted_sequence_describes_only_the_callers_own_request(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        await orders.CreateAsync(new SequenceOptions { Start = long.MaxValue - 1 });
+
+        var calls = Enumerable.Range(0, 100).Select(_ => orders.NextAsync().AsTask()).ToList();
+
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => Task.WhenAll(calls));
+        Assert.Equal(2, calls.Count(call => call.IsCompletedSuccessfully));
+        Assert.All(calls.Where(call => call.IsFaulted), call =>
+            Assert.Contains("cannot issue 1 ID ", call.Exception!.InnerException!.Message, StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Each_message_gets_its_own_offset_in_its_own_topic(Transport transport)
     {
         var client = _clients.GetClient(transport);
