@@ -171,6 +171,28 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
+    /// <summary>Repeats a call of an endless read until the cluster is available again.</summary>
+    public async Task<T> RetryThroughOutagesAsync<T>(
+        Func<CancellationToken, Task<T>> call,
+        CancellationToken cancellationToken
+    )
+    {
+        for (var failureCount = 0; ; failureCount++)
+        {
+            try
+            {
+                return await call(cancellationToken).ConfigureAwait(false);
+            }
+            catch (OrdoException failure)
+                when (failure is OrdoUnavailableException or OrdoOutcomeUnknownException
+                    && connections.PermanentError is null
+                )
+            {
+                await DelayBeforeRetryAsync(failureCount, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>Enters a semaphore, unless the deadline passes or the client closes first.</summary>
     public async Task WaitForSemaphoreAsync(
         SemaphoreSlim semaphore,

@@ -63,22 +63,6 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopi
     private Task<bool> TryAcknowledgeAsync(string ackId, CancellationToken cancellationToken) =>
         Rejections.TryAsync(consumer.AcknowledgeAsync(ackId, cancellationToken), OrdoErrorCode.ConsumerMoved);
 
-    /// <summary>Repeats a call until the cluster is available again.</summary>
-    private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
-    {
-        for (var failureCount = 0; ; failureCount++)
-        {
-            try
-            {
-                return await call(cancellationToken).ConfigureAwait(false);
-            }
-            catch (OrdoException failure)
-                when (failure is OrdoUnavailableException or OrdoOutcomeUnknownException
-                    && client.ConnectionManager.PermanentError is null
-                )
-            {
-                await client.UnaryInvoker.DelayBeforeRetryAsync(failureCount, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+    private Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
+        client.UnaryInvoker.RetryThroughOutagesAsync(call, cancellationToken);
 }

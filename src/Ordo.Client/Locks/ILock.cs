@@ -65,6 +65,7 @@ public interface ILock
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>An endless sequence of states.</returns>
     /// <exception cref="OrdoRejectedException">The user lacks the read permission.</exception>
+    /// <exception cref="OrdoUnavailableException">The embedded member has stopped.</exception>
     IAsyncEnumerable<LockInfo> WatchAsync(CancellationToken cancellationToken = default);
 }
 

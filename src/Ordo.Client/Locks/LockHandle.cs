@@ -52,25 +52,14 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
     )
     {
         LockInfo? known = null;
-        var failureCount = 0;
         while (true)
         {
-            LockInfo current;
-            try
-            {
-                var read = known is null
-                    ? GetAsync(ReadLevel.Linearizable, cancellationToken)
-                    : WaitForChangeAsync(known, cancellationToken);
-                current = await read.ConfigureAwait(false);
-                failureCount = 0;
-            }
-            catch (OrdoUnavailableException)
-            {
-                await client
-                    .UnaryInvoker.DelayBeforeRetryAsync(failureCount++, cancellationToken)
-                    .ConfigureAwait(false);
-                continue;
-            }
+            var current = await client
+                .UnaryInvoker.RetryThroughOutagesAsync(
+                    token => known is null ? GetAsync(ReadLevel.Linearizable, token) : WaitForChangeAsync(known, token),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
 
             if (known is null || !GetTokens(current).SequenceEqual(GetTokens(known)))
             {

@@ -128,6 +128,7 @@ public interface INode
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <returns>An endless sequence with one item for each transaction.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The position is negative.</exception>
+    /// <exception cref="OrdoUnavailableException">The embedded member has stopped.</exception>
     IAsyncEnumerable<NodeChangeSet> WatchAsync(
         bool recursive = false,
         long? afterPosition = null,

@@ -232,7 +232,9 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
 
         while (true)
         {
-            var reply = await PollUntilAnsweredAsync(request, cancellationToken).ConfigureAwait(false);
+            var reply = await client
+                .UnaryInvoker.RetryThroughOutagesAsync(token => PollAsync(request, token), cancellationToken)
+                .ConfigureAwait(false);
             request.AfterPosition = reply.Position;
             foreach (var changeSet in SplitByTransaction(reply))
             {
@@ -293,33 +295,18 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
         return reply?.ToModel();
     }
 
-    private async Task<WatchNodeResponse> PollUntilAnsweredAsync(
-        WatchNodeRequest request,
-        CancellationToken cancellationToken
-    )
+    private async Task<WatchNodeResponse> PollAsync(WatchNodeRequest request, CancellationToken cancellationToken)
     {
         using var slot = client.LongPollInvoker.RequestSlot();
-        var failureCount = 0;
-        while (true)
-        {
-            try
-            {
-                return await client
-                    .LongPollInvoker.PollAsync(
-                        slot,
-                        static (member, request, call) => member.Tree.WatchNodeAsync(request, call),
-                        remaining => new WatchNodeRequest(request) { Wait = remaining },
-                        request.HasAfterPosition ? TimeSpan.MaxValue : TimeSpan.Zero,
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false);
-            }
-            catch (OrdoUnavailableException)
-            {
-                await client
-                    .UnaryInvoker.DelayBeforeRetryAsync(failureCount++, cancellationToken)
-                    .ConfigureAwait(false);
-            }
-        }
+
+        return await client
+            .LongPollInvoker.PollAsync(
+                slot,
+                static (member, request, call) => member.Tree.WatchNodeAsync(request, call),
+                remaining => new WatchNodeRequest(request) { Wait = remaining },
+                request.HasAfterPosition ? TimeSpan.MaxValue : TimeSpan.Zero,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 }

@@ -102,6 +102,28 @@ public sealed class FailureContractTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Watches_of_locks_and_nodes_end_when_the_embedded_member_stops()
+    {
+        var client = _clients.GetClient(Transport.InProcess);
+        var lockWatch = client.GetLock("job").WatchAsync(TestCancellationToken);
+        var nodeWatch = client.GetNode("/flag").WatchAsync(cancellationToken: TestCancellationToken);
+        Task[] watches =
+        [
+            lockWatch.LastAsync(TestCancellationToken).AsTask(),
+            nodeWatch.LastAsync(TestCancellationToken).AsTask(),
+        ];
+
+        await _clients.StopMemberAsync();
+
+        foreach (var watch in watches)
+        {
+            await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+                watch.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken)
+            );
+        }
+    }
+
     [Theory]
     [ClassData(typeof(AllTransports))]
     public async Task IDs_and_idempotency_keys_survive_a_restart(Transport transport)
