@@ -144,23 +144,13 @@ internal sealed record ClientSettings(
     public bool MayNeedNewToken(OrdoErrorCode? code) =>
         code == OrdoErrorCode.Unauthenticated && Token is { CanChange: true };
 
-    private static X509ChainPolicy? LoadTrustPolicy(OrdoClientOptions options)
-    {
-        if (options.TrustedCertificates is null)
+    private static X509ChainPolicy? LoadTrustPolicy(OrdoClientOptions options) =>
+        options switch
         {
-            return string.IsNullOrEmpty(options.CaCertificate)
-                ? null
-                : PemCertificate.LoadTrustPolicy(options.CaCertificate);
-        }
-
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
+            { TrustedCertificates: { } certificates } => PemCertificate.CreateTrustPolicy(certificates),
+            { CaCertificate: { Length: > 0 } path } => PemCertificate.LoadTrustPolicy(path),
+            _ => null,
         };
-        policy.CustomTrustStore.AddRange(options.TrustedCertificates);
-        return policy;
-    }
 
     private static string[] ValidateCredentialSources(OrdoClientOptions options) =>
         options switch

@@ -20,9 +20,8 @@ namespace Ordo.Client;
 /// long id = await client.GetSequence("tickets").NextAsync();
 /// </code>
 /// </example>
-public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDisposable
+public sealed class OrdoClient : IOrdoClient, IDisposable
 {
-    private readonly ClientSettings _settings;
     private readonly CancellationTokenSource _closingTokenSource = new();
 
     /// <summary>The token of the source above, which cannot provide it after its disposal.</summary>
@@ -51,7 +50,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
     internal OrdoClient(ClientSettings settings, IClientTransport transport, ILoggerFactory? loggerFactory = null)
     {
-        _settings = settings;
+        Settings = settings;
         _closing = _closingTokenSource.Token;
         Logger = (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance;
         ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closing);
@@ -77,7 +76,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
     internal ILogger Logger { get; }
 
-    internal ClientSettings Settings => _settings;
+    internal ClientSettings Settings { get; }
 
     internal SessionlessWriteInvoker SessionlessInvoker { get; }
 
@@ -100,8 +99,6 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
     internal ReplicaHealthTracker Replicas { get; } = new();
 
-    ReplicaHealthTracker IReplicaHealthTrackerProvider.ReplicaHealth => Replicas;
-
     /// <summary>Connects to a member now, and fails early if none is reachable.</summary>
     /// <remarks>
     /// Calling this method is optional, because the client connects on demand. Use it in an interactive tool to report
@@ -118,7 +115,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     /// The credentials are invalid, or the members belong to another cluster.
     /// </exception>
     public Task ConnectAsync(TimeSpan retryFor, CancellationToken cancellationToken = default) =>
-        InitialConnection.ConnectAsync(UnaryInvoker, ConnectionManager, _settings, retryFor, cancellationToken);
+        InitialConnection.ConnectAsync(UnaryInvoker, ConnectionManager, Settings, retryFor, cancellationToken);
 
     /// <inheritdoc/>
     public ISequence GetSequence(string name, bool mustExist = false)
@@ -278,7 +275,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         // Unlike the task itself, the result of WhenAny never throws.
         var released = Task.WhenAny(DetachedExecutionContext.RunAsync(ReleaseResourcesAsync));
 #pragma warning disable VSTHRD002, RS0030 // A timer could not end this wait while the thread pool is starved.
-        released.Wait(_settings.CloseSessionTimeout, CancellationToken.None);
+        released.Wait(Settings.CloseSessionTimeout, CancellationToken.None);
 #pragma warning restore VSTHRD002, RS0030
     }
 
@@ -289,9 +286,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
-        if (_settings.OwnsCertificate)
+        if (Settings.OwnsCertificate)
         {
-            _settings.ClientCertificate?.Dispose();
+            Settings.ClientCertificate?.Dispose();
         }
 
         _closingTokenSource.Dispose();
@@ -316,7 +313,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         CancellationToken cancellationToken
     )
     {
-        var deadline = _settings.Clock.GetTimestamp() + _settings.CallTimeoutInTimestampTicks;
+        var deadline = Settings.Clock.GetTimestamp() + Settings.CallTimeoutInTimestampTicks;
         var request = PendingRequest<TResult>.Rent(payload, readResult, deadline, cancellationToken);
         if (declaration is { IsConfirmed: false } && _disposedFlag == 0)
         {
@@ -337,7 +334,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     )
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken, _closing);
-        await declaration.WaitAsync(_settings.CallTimeout, _settings.Clock, abort.Token).ConfigureAwait(false);
+        await declaration.WaitAsync(Settings.CallTimeout, Settings.Clock, abort.Token).ConfigureAwait(false);
 
         // After a cancellation or disposal, Submit fails the request without sending it.
         if (!abort.IsCancellationRequested && declaration.GetFailure() is { } failure)
@@ -347,7 +344,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         }
 
         // The timeout starts again. A request that is sent just before its deadline would get an unknown outcome.
-        request.Deadline = _settings.Clock.GetTimestamp() + _settings.CallTimeoutInTimestampTicks;
+        request.Deadline = Settings.Clock.GetTimestamp() + Settings.CallTimeoutInTimestampTicks;
         Submit(request);
     }
 
@@ -367,7 +364,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
                 )
             );
         }
-        else if (_settings.UseSessions)
+        else if (Settings.UseSessions)
         {
             SessionStream.SubmitRequest(request);
         }

@@ -27,14 +27,7 @@ internal sealed class IdleAcknowledger
         _connections = connections;
         _settings = settings;
         _closingToken = closingToken;
-        _timer = DetachedExecutionContext.Run(() =>
-            settings.Clock.CreateTimer(
-                static self => ((IdleAcknowledger)self!).Send(),
-                this,
-                Timeout.InfiniteTimeSpan,
-                Timeout.InfiniteTimeSpan
-            )
-        );
+        _timer = DetachedExecutionContext.CreateTimer(settings.Clock, Send);
         closingToken.UnsafeRegister(static timer => ((ITimer)timer!).Dispose(), _timer);
     }
 

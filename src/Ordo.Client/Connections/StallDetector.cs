@@ -51,9 +51,7 @@ internal sealed class StallDetector : IDisposable
         _onStall = onStall;
         _checkInterval = settings.StallTimeout / ChecksPerStallTimeout;
         _maxSilentChecksDuringUpload = Math.Max(MaxSilentChecks, (int)(settings.CallTimeout / _checkInterval));
-        _timer = DetachedExecutionContext.Run(() =>
-            settings.Clock.CreateTimer(_ => Check(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
-        );
+        _timer = DetachedExecutionContext.CreateTimer(settings.Clock, Check);
     }
 
     public bool HasWatches => Volatile.Read(ref _watchCount) > 0;

@@ -19,10 +19,7 @@ internal sealed class ClientLease
         RequestedAt = requestedAt;
         _settings = settings;
         _deadline = new LeaseDeadline(ttl, requestedAt);
-        var never = Timeout.InfiniteTimeSpan;
-        _timer = DetachedExecutionContext.Run(() =>
-            settings.RealClock.CreateTimer(_ => CheckDeadline(), null, never, never)
-        );
+        _timer = DetachedExecutionContext.CreateTimer(settings.RealClock, CheckDeadline);
         CheckDeadline();
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class Replica<TState>(
         ValidateOptions(options).MaxStoredResults
     );
     private readonly TimeProvider _clock = ClientClock.Of(topic);
-    private readonly ReplicaHealthTracker? _registry = (topic as IReplicaHealthTrackerProvider)?.ReplicaHealth;
+    private readonly ReplicaHealthTracker? _registry = (topic as TopicHandle)?.ReplicaHealth;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
     private readonly CheckpointScheduler _checkpointScheduler = new(topic, options, IsUnderTest(topic));
@@ -194,8 +194,7 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    private static bool IsUnderTest(ITopic topic) =>
-        topic is IReplicaHealthTrackerProvider { ReplicaHealth.IsUnderTest: true };
+    private static bool IsUnderTest(ITopic topic) => topic is TopicHandle { ReplicaHealth.IsUnderTest: true };
 
     private static ReplicaOptions ValidateOptions(ReplicaOptions options)
     {

@@ -3,15 +3,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Ordo.Client;
 
-/// <summary>
-/// Gives access to a client's <see cref="ReplicaHealthTracker"/>. The client and its topic handles implement this
-/// interface.
-/// </summary>
-internal interface IReplicaHealthTrackerProvider
-{
-    ReplicaHealthTracker ReplicaHealth { get; }
-}
-
 /// <summary>The running replicas of one client, for the client's health check.</summary>
 internal sealed class ReplicaHealthTracker
 {
@@ -36,9 +27,7 @@ internal sealed class ReplicaHealthTracker
     )
     {
         var worst = clientHealth;
-        foreach (
-            var replica in (client as IReplicaHealthTrackerProvider)?.ReplicaHealth._replicaHealthChecks.Keys ?? []
-        )
+        foreach (var replica in (client as OrdoClient)?.Replicas._replicaHealthChecks.Keys ?? [])
         {
             var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);
             worst = result.Status < worst.Status ? result : worst;

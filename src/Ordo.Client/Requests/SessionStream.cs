@@ -48,14 +48,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         _settings = settings;
         _clientClosingToken = closingToken;
         _acknowledger = new IdleAcknowledger(connections, settings, closingToken);
-        _tickTimer = DetachedExecutionContext.Run(() =>
-            settings.Clock.CreateTimer(
-                static stream => ((SessionStream)stream!).OnTimerTick(),
-                this,
-                Timeout.InfiniteTimeSpan,
-                Timeout.InfiniteTimeSpan
-            )
-        );
+        _tickTimer = DetachedExecutionContext.CreateTimer(settings.Clock, OnTimerTick);
     }
 
     /// <summary>The ID of the session, or 0 if none is open.</summary>

@@ -11,6 +11,10 @@ internal static class DetachedExecutionContext
 
     public static Task RunAsync(Func<Task> work) => Run(() => Task.Run(work));
 
+    /// <summary>Creates a timer that does not fire until it is changed.</summary>
+    public static ITimer CreateTimer(TimeProvider clock, Action callback) =>
+        Run(() => clock.CreateTimer(_ => callback(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+
     public static T Run<T>(Func<T> work)
     {
         if (ExecutionContext.IsFlowSuppressed())

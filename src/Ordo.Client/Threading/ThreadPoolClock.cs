@@ -32,9 +32,7 @@ internal sealed class ThreadPoolClock : TimeProvider
     {
         _realClock = realClock;
         _createdAt = realClock.GetTimestamp();
-        _probeTimer = DetachedExecutionContext.Run(() =>
-            realClock.CreateTimer(_ => queueWork(OnProbe), state: null, Never, Never)
-        );
+        _probeTimer = DetachedExecutionContext.CreateTimer(realClock, () => queueWork(OnProbe));
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -10,9 +10,7 @@ namespace Ordo.Client;
 /// Implements <see cref="ITopic"/> for one topic name. Messages are published over the same batched gRPC stream as
 /// requests for IDs.
 /// </summary>
-internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist)
-    : ITopic,
-        IReplicaHealthTrackerProvider
+internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist) : ITopic
 {
     private const int MaxCheckpointDownloads = 5;
 

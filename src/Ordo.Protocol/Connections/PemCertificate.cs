@@ -33,15 +33,23 @@ internal static class PemCertificate
     /// <exception cref="CryptographicException">The file contains no valid certificate.</exception>
     public static X509ChainPolicy LoadTrustPolicy(string path)
     {
+        var certificates = new X509Certificate2Collection();
+        certificates.ImportFromPemFile(path);
+        return certificates.Count > 0
+            ? CreateTrustPolicy(certificates)
+            : throw new CryptographicException("The file contains no PEM certificate.");
+    }
+
+    /// <summary>Returns a policy that trusts only these CA certificates.</summary>
+    public static X509ChainPolicy CreateTrustPolicy(X509Certificate2Collection certificates)
+    {
         var policy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        policy.CustomTrustStore.ImportFromPemFile(path);
-        return policy.CustomTrustStore.Count > 0
-            ? policy
-            : throw new CryptographicException("The file contains no PEM certificate.");
+        policy.CustomTrustStore.AddRange(certificates);
+        return policy;
     }
 
     /// <summary>Reads the files and calls <see cref="Parse"/>.</summary>
