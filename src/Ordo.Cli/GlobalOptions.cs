@@ -4,7 +4,6 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Contexts;
 using Ordo.Client;
-using Ordo.CommandLine;
 
 namespace Ordo.Cli;
 
@@ -111,12 +110,10 @@ internal static class GlobalOptions
     }
 
     /// <remarks>An empty value is rejected, so that an unset shell variable cannot select another cluster.</remarks>
-    private static Option<string> Create(string name, string helpName, string description) =>
-        new(name)
-        {
-            Description = description,
-            HelpName = helpName,
-            Recursive = true,
-            CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
-        };
+    private static Option<string> Create(string name, string helpName, string description)
+    {
+        var option = CommonOptions.Text(name, helpName, description);
+        option.Recursive = true;
+        return option;
+    }
 }

@@ -72,10 +72,7 @@ internal sealed class BrowserSecurityMiddleware
         var entries = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
         {
-            throw new CommandException(
-                $"Invalid entry '{invalid}' in {variable}. Use {expected}.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage($"Invalid entry '{invalid}' in {variable}. Use {expected}.");
         }
 
         return entries;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
@@ -87,19 +88,8 @@ internal static class RestoreCommand
                 + "cluster for 'ordo up'. With --config, the default is the member's configured data directory.",
             HelpName = "DIR",
         };
-        var members = CliOptions.IntegerOption(
-            "--members",
-            "The number of members in the new cluster. Default: 3.",
-            1,
-            9
-        );
-        var basePort = CliOptions.IntegerOption(
-            "--base-port",
-            "The number from which the members' ports are calculated. The ports of member N start at this number + "
-                + "10 * N. Default: 7400, so member 1 listens on port 7410.",
-            1,
-            65_000
-        );
+        var members = UpCommand.CreateMembersOption();
+        var basePort = UpCommand.CreateBasePortOption();
         var config = new Option<string?>("--config")
         {
             Description =

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
+using Ordo.CommandLine;
 
 namespace Ordo.Cli.Clients;
 
@@ -29,27 +29,17 @@ internal sealed record ApiServerAddress(string Host, int Port, bool UsesTls = fa
             var colon = address.LastIndexOf(':');
             host = colon < 0 ? host : address[..colon].Trim('[', ']');
             isSecure = scheme == HttpsPrefix || (colon < 0 && isSecure);
-            if (
-                Uri.CheckHostName(host) == UriHostNameType.Unknown
-                || !int.TryParse(
-                    address.AsSpan(colon + 1),
-                    NumberStyles.None,
-                    CultureInfo.InvariantCulture,
-                    out var port
-                )
-                || port is < 1 or > 65535
-            )
+            if (!HostAndPort.TryCreate(host, address[(colon + 1)..], out var parsed, out _))
             {
                 servers = null;
                 return false;
             }
 
-            found.Add(new ApiServerAddress(host, port, isSecure));
+            found.Add(new ApiServerAddress(host, parsed.Port, isSecure));
         }
 
         return true;
     }
 
-    public override string ToString() =>
-        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+    public override string ToString() => new HostAndPort(Host, Port).ToString();
 }

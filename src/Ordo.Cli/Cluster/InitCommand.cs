@@ -31,12 +31,10 @@ internal static class InitCommand
         return command;
     }
 
-    public static string FormatProgress(string reason, TimeSpan timeout) =>
-        $"waiting (up to {timeout.TotalSeconds}s in total): {reason}";
-
     /// <summary>Unlike <see cref="Progress{T}"/>, it prints at once, so no report can follow the result.</summary>
     private sealed class ProgressPrinter(TimeSpan timeout) : IProgress<string>
     {
-        public void Report(string value) => StandardError.WriteLine(FormatProgress(value, timeout));
+        public void Report(string value) =>
+            StandardError.WriteLine($"waiting (up to {timeout.TotalSeconds}s in total): {value}");
     }
 }

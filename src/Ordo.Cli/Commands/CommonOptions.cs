@@ -19,6 +19,15 @@ internal static class CommonOptions
             CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
         };
 
+    /// <summary>Creates the argument for an ID or an offset.</summary>
+    public static Argument<long> PositiveInteger(string name, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = name.ToUpperInvariant(),
+            CustomParser = result => CliOptions.ParseInteger(result, name.ToUpperInvariant(), 1, long.MaxValue) ?? 0,
+        };
+
     public static DurationOption KeyRetention(string description) => new("--key-retention", description, "1s", "30d");
 
     public static Option<DateOnly?> Date(string name, string description) =>

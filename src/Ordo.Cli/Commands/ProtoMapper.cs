@@ -128,15 +128,6 @@ internal static partial class ProtoMapper
 
     private static ByteString MapBytes(ReadOnlyMemory<byte> data) => UnsafeByteOperations.UnsafeWrap(data);
 
-    /// <summary>Permission N of the API is the Nth flag.</summary>
-    private static void MapPermissions(AclPermissions source, RepeatedField<Proto.AclPermission> target)
-    {
-        for (var permission = Proto.AclPermission.Read; permission <= Proto.AclPermission.Admin; permission++)
-        {
-            if (source.HasFlag((AclPermissions)(1 << ((int)permission - 1))))
-            {
-                target.Add(permission);
-            }
-        }
-    }
+    private static void MapPermissions(AclPermissions source, RepeatedField<Proto.AclPermission> target) =>
+        target.AddRange(RequestMapper.ToPermissions(source));
 }

@@ -79,12 +79,7 @@ internal static class LeaseCliCommand
     }
 
     private static Argument<long> CreateIdArgument() =>
-        new("id")
-        {
-            Description = "The lease, as shown by 'ordo lease list' or 'ordo lock get NAME'.",
-            HelpName = "ID",
-            CustomParser = result => CliOptions.ParseInteger(result, "ID", 1, long.MaxValue) ?? 0,
-        };
+        CommonOptions.PositiveInteger("id", "The lease, as shown by 'ordo lease list' or 'ordo lock get NAME'.");
 
     private static RequestFailedException NotFound(long id) =>
         new(OrdoErrorCode.LeaseNotFound, $"There is no lease {id}. Run 'ordo lease list' to see the leases.");

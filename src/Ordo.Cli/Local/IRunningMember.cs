@@ -14,6 +14,3 @@ internal interface IRunningMember : IAsyncDisposable
     /// <summary>Stops the member gracefully, so that it can transfer leadership and finish pending writes.</summary>
     Task StopAsync();
 }
-
-/// <summary>A member could not be started; the message is the reason in one line.</summary>
-internal sealed class LocalMemberStartException(string reason) : Exception(reason);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Ordo.CommandLine;
 using Ordo.Server;
 using Ordo.Server.Options;
 
@@ -11,7 +12,7 @@ internal sealed class InProcessMember(OrdoServer server) : IRunningMember
 
     public Task<string?> ExitReasonTask => server.MemberStopReasonTask;
 
-    /// <exception cref="LocalMemberStartException">The member cannot start.</exception>
+    /// <exception cref="CommandException">The member cannot start.</exception>
     public static async Task<IRunningMember> StartAsync(OrdoMemberOptions options, ILoggerFactory loggers)
     {
         OrdoServer? server = null;
@@ -24,7 +25,7 @@ internal sealed class InProcessMember(OrdoServer server) : IRunningMember
         catch (ServerStartException failure)
         {
             await (server?.DisposeAsync() ?? ValueTask.CompletedTask);
-            throw new LocalMemberStartException(failure.Message);
+            throw new CommandException(failure.Message);
         }
     }
 

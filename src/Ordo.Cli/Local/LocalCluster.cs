@@ -60,7 +60,7 @@ internal sealed class LocalCluster(
             _runningMembers[member.Id] = run;
             return new MemberStartAttempt(run, run.ExitReasonTask, startedAt);
         }
-        catch (LocalMemberStartException failure)
+        catch (CommandException failure)
         {
             return new MemberStartAttempt(null, Task.FromResult<string?>(failure.Message), startedAt);
         }

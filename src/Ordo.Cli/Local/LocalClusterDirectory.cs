@@ -124,10 +124,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 && !ReadEtcdServers(path).SequenceEqual(SettingText.ParseList(etcd))
             )
             {
-                throw new CommandException(
+                throw CommandException.Usage(
                     $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit --backend "
-                        + "and --etcd to use the settings in that file.",
-                    CommandException.UsageExitCode
+                        + "and --etcd to use the settings in that file."
                 );
             }
 
@@ -137,11 +136,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 && etcdPrefix != ServerConfiguration.ReadFileWithoutOverrides(path).EtcdPrefix
             )
             {
-                throw new CommandException(
+                throw CommandException.Usage(
                     $"--etcd-prefix cannot change the key prefix that is already saved in '{path}'. Omit the "
                         + "option to use the saved prefix. Only if this cluster has never started successfully, set "
-                        + $"etcd:prefix to '{etcdPrefix}' in that file.",
-                    CommandException.UsageExitCode
+                        + $"etcd:prefix to '{etcdPrefix}' in that file."
                 );
             }
 
@@ -192,20 +190,18 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     {
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
-            throw new CommandException(
+            throw CommandException.Usage(
                 $"'{path}' describes a cluster of {cluster.Members.Count} members, not {count}. Omit --members, or "
-                    + "pass another directory to --data to create a new cluster.",
-                CommandException.UsageExitCode
+                    + "pass another directory to --data to create a new cluster."
             );
         }
 
         if (cluster is not null && HasDifferentPorts(cluster, basePort))
         {
-            throw new CommandException(
+            throw CommandException.Usage(
                 $"'{path}' describes an existing cluster with different ports (member 1 uses port "
                     + $"{cluster.Members[0].ApiPort}). Omit --base-port, or pass another directory to --data to "
-                    + "create a new cluster.",
-                CommandException.UsageExitCode
+                    + "create a new cluster."
             );
         }
     }

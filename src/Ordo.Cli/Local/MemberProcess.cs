@@ -16,34 +16,23 @@ internal sealed class MemberProcess : IRunningMember
     private readonly ChildProcess _process;
     private readonly bool _isQuiet;
 
-    private MemberProcess(ChildProcess process, bool isQuiet)
-    {
-        (_process, _isQuiet) = (process, isQuiet);
-        ExitReasonTask = WaitForExitReasonAsync();
-    }
-
-    public int ProcessId => _process.ProcessId;
-
-    public Task<string?> ExitReasonTask { get; }
-
     /// <summary>Starts the child.</summary>
-    /// <exception cref="LocalMemberStartException">The program cannot be started.</exception>
-    public static MemberProcess Start(
+    /// <exception cref="CommandException">The program cannot be started.</exception>
+    public MemberProcess(
         MemberCommandLine commandLine,
         ClusterFileMember member,
         bool isQuiet = false,
         string? executable = null
     )
     {
-        try
-        {
-            return new MemberProcess(commandLine.StartProcess(member, isQuiet, executable), isQuiet);
-        }
-        catch (CommandException failure)
-        {
-            throw new LocalMemberStartException(failure.Message);
-        }
+        _process = commandLine.StartProcess(member, isQuiet, executable);
+        _isQuiet = isQuiet;
+        ExitReasonTask = WaitForExitReasonAsync();
     }
+
+    public int ProcessId => _process.ProcessId;
+
+    public Task<string?> ExitReasonTask { get; }
 
     /// <summary>Kills the process without a graceful shutdown, and waits until it has exited.</summary>
     public Task KillAsync() => _process.KillAsync();

@@ -69,15 +69,8 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
 
     public void StartMember(ClusterFileMember member)
     {
-        try
-        {
-            var commandLine = new MemberCommandLine(folder.ConfigPath, folder.LoadMemberOptions(member).DiskBytes);
-            _processes[member.Id] = MemberProcess.Start(commandLine, member, isQuiet: true, executable);
-        }
-        catch (LocalMemberStartException failure)
-        {
-            throw new CommandException($"Member {member.Id} cannot be started: {failure.Message}");
-        }
+        var commandLine = new MemberCommandLine(folder.ConfigPath, folder.LoadMemberOptions(member).DiskBytes);
+        _processes[member.Id] = new MemberProcess(commandLine, member, isQuiet: true, executable);
     }
 
     /// <summary>Kills a member to simulate a crash, and waits until it has exited.</summary>
@@ -85,14 +78,6 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
     {
         _processes.TryRemove(member.Id, out var process);
         await process!.KillAsync();
-        await process.DisposeAsync();
-    }
-
-    /// <summary>Stops a member gracefully, and waits until it has exited.</summary>
-    public async Task StopMemberAsync(ClusterFileMember member)
-    {
-        _processes.TryRemove(member.Id, out var process);
-        await process!.StopAsync();
         await process.DisposeAsync();
     }
 

@@ -17,12 +17,7 @@ internal static class UpCommand
 
     public static CliCommand Create()
     {
-        var members = CliOptions.IntegerOption(
-            "--members",
-            "The number of members in a new cluster. Default: 3.",
-            1,
-            MaxMembers
-        );
+        var members = CreateMembersOption();
         var data = new Option<string>("--data")
         {
             Description =
@@ -30,13 +25,7 @@ internal static class UpCommand
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-data",
         };
-        var basePort = CliOptions.IntegerOption(
-            "--base-port",
-            "The number from which the members' ports are calculated. The ports of member N start at this number + "
-                + "10 * N. Default: 7400, so member 1 listens on port 7410.",
-            1,
-            65_000
-        );
+        var basePort = CreateBasePortOption();
         var backend = new Option<string?>("--backend")
         {
             Description = "The log backend of a new cluster: raft (the default) or etcd.",
@@ -81,10 +70,7 @@ internal static class UpCommand
         {
             if ((parsed.GetValue(backend) == "etcd") != (parsed.GetValue(etcd) is not null))
             {
-                throw new CommandException(
-                    "--backend etcd and --etcd HOST:PORT must be used together.",
-                    CommandException.UsageExitCode
-                );
+                throw CommandException.Usage("--backend etcd and --etcd HOST:PORT must be used together.");
             }
 
             var etcdServers = EtcdServersOption.Parse(parsed.GetValue(etcd));
@@ -119,6 +105,18 @@ internal static class UpCommand
         return command;
     }
 
+    public static Option<long?> CreateMembersOption() =>
+        CliOptions.IntegerOption("--members", "The number of members in a new cluster. Default: 3.", 1, MaxMembers);
+
+    public static Option<long?> CreateBasePortOption() =>
+        CliOptions.IntegerOption(
+            "--base-port",
+            "The number from which the members' ports are calculated. The ports of member N start at this number + "
+                + "10 * N. Default: 7400, so member 1 listens on port 7410.",
+            1,
+            65_000
+        );
+
     private static void RequireRocksDb()
     {
         try
@@ -140,19 +138,13 @@ internal static class UpCommand
 
         if (!hasEtcd)
         {
-            throw new CommandException(
-                "--etcd-prefix requires --backend etcd and --etcd HOST:PORT.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage("--etcd-prefix requires --backend etcd and --etcd HOST:PORT.");
         }
 
         var setting = Settings.Get(SettingKeys.EtcdPrefix);
         if (prefix.Length == 0 || !setting.Accepts(prefix))
         {
-            throw new CommandException(
-                $"--etcd-prefix is '{prefix}'; allowed: {setting.AllowedValues}.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage($"--etcd-prefix is '{prefix}'; allowed: {setting.AllowedValues}.");
         }
     }
 
@@ -171,7 +163,7 @@ internal static class UpCommand
         using var loggers = ServerLogging.CreateLoggerFactory(options.LogLevel, options.LogFormat, TimeProvider.System);
         await using var traces = processes ? null : TraceExporter.Start(options);
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
-            ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
+            ? member => Task.FromResult<IRunningMember>(new MemberProcess(commandLine, member))
             : member => InProcessMember.StartAsync(folder.LoadMemberOptions(member), loggers);
         var monitor = new ClusterStartupMonitor(
             folder.ClusterFile.Members,

@@ -1,5 +1,6 @@
 using Ordo.Cli.Commands;
 using Ordo.Client;
+using Ordo.Server.Json;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
@@ -31,7 +32,8 @@ internal sealed class RegisterReconciliation
     {
         _register = register;
         _periodFilter = periodFilter;
-        _rule = register.GetPeriodRule();
+        var periodName = register.Period == NumberPeriod.Never ? null : ApiJson.GetName(register.Period);
+        _rule = PeriodRule.Parse(periodName, register.YearStart.ToString());
         _schedule = new FormatSchedule(_rule, register.Formats.Select(entry => (entry.FromPeriod ?? "", entry.Format)));
         _formats = [.. register.Formats.Select(entry => NumberFormat.Parse(entry.Format, _rule))];
         _periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));

@@ -58,13 +58,10 @@ internal static partial class SeqResumeCommand
             dryRun,
             yes,
         };
+        command.RequireFor(all, skip);
         command.Validators.Add(result =>
         {
-            if (!result.GetValue(all) && result.GetResult(skip) is not null)
-            {
-                result.AddError("--skip requires --all");
-            }
-            else if (result.GetResult(used) is null)
+            if (result.GetResult(used) is null)
             {
                 result.AddError("specify the numbers in use with --used FILE");
             }

@@ -161,7 +161,7 @@ internal static class ServeCommand
         }
         catch (ConfigurationException failure)
         {
-            throw new CommandException(failure.Message, CommandException.UsageExitCode);
+            throw CommandException.Usage(failure.Message);
         }
     }
 

@@ -169,7 +169,7 @@ internal static class TopicCommand
     private static CliCommand CreateSkipCommand()
     {
         var name = CreateNameArgument();
-        var offset = CreateOffsetArgument("The offset of the message to skip.");
+        var offset = CommonOptions.PositiveInteger("offset", "The offset of the message to skip.");
         var command = new CliCommand(
             "skip",
             "Makes replicas skip a message that they cannot apply. A replica is application state that is built "
@@ -277,12 +277,4 @@ internal static class TopicCommand
     private static string FormatOptional(long? value) => value is null ? "none" : $"{value}";
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForTopic("The topic.");
-
-    private static Argument<long> CreateOffsetArgument(string description) =>
-        new("offset")
-        {
-            Description = description,
-            HelpName = "OFFSET",
-            CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", 1, long.MaxValue) ?? 0,
-        };
 }

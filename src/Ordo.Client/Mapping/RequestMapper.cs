@@ -46,18 +46,18 @@ internal static class RequestMapper
             Group = identity.Group ?? "",
         };
 
-    public static V1.NodeAclEntry ToProto(this NodeAclEntry entry)
-    {
-        var permissions = System
-            .Enum.GetValues<V1.AclPermission>()
-            .Where(permission => (entry.Permissions & permission.ToFlag()) != AclPermissions.None);
-        return new V1.NodeAclEntry
+    public static V1.NodeAclEntry ToProto(this NodeAclEntry entry) =>
+        new()
         {
-            Permissions = { permissions },
+            Permissions = { ToPermissions(entry.Permissions) },
             Scheme = entry.Scheme,
             Id = entry.Id,
         };
-    }
+
+    public static IEnumerable<V1.AclPermission> ToPermissions(AclPermissions flags) =>
+        System
+            .Enum.GetValues<V1.AclPermission>()
+            .Where(permission => (flags & permission.ToFlag()) != AclPermissions.None);
 
     public static V1.TopicRetention ToProto(this TopicRetention retention)
     {

@@ -41,7 +41,7 @@ public static class CommandRunner
         var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is null or ParseErrorAction || NamesUnknownCommand(parsed))
         {
-            throw new CommandException(FormatUsageError(parsed), CommandException.UsageExitCode);
+            throw CommandException.Usage(FormatUsageError(parsed));
         }
 
         return parsed;

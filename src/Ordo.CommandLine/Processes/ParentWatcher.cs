@@ -12,13 +12,11 @@ namespace Ordo.CommandLine;
 /// </remarks>
 public static class ParentWatcher
 {
-    private const string ExitOnStdinCloseOptionName = "--exit-on-stdin-close";
-
     /// <summary>The argument that a parent appends to the command line of a child.</summary>
-    public static string ExitOnStdinCloseArgument => ExitOnStdinCloseOptionName;
+    public const string ExitOnStdinCloseArgument = "--exit-on-stdin-close";
 
     /// <summary>Creates the hidden option that a command needs in order to run as a child.</summary>
-    public static Option<bool> CreateExitOnStdinCloseOption() => new(ExitOnStdinCloseOptionName) { Hidden = true };
+    public static Option<bool> CreateExitOnStdinCloseOption() => new(ExitOnStdinCloseArgument) { Hidden = true };
 
     /// <summary>
     /// Returns a token that is canceled when standard input closes. If <paramref name="isEnabled"/> is false, the token

@@ -134,7 +134,7 @@ public sealed class LocalClusterTests
         {
             if (member.Id == MemberIdThatFailsToStart)
             {
-                throw new LocalMemberStartException("it cannot");
+                throw new CommandException("it cannot");
             }
 
             _lifecycleCalls.Enqueue((member.Id, "start"));
