@@ -97,6 +97,10 @@ public sealed class NumberFormatTests
     [InlineData(PeriodKind.Week, 101, "0-W01", null)]
     [InlineData(PeriodKind.Quarter, 401, "2026-Q4", "2027-01-01")]
     [InlineData(PeriodKind.Quarter, 101, "2026-Q5", null)]
+    [InlineData(PeriodKind.Year, 701, "2000", "2000-07-01")]
+    [InlineData(PeriodKind.Year, 701, "2099", "2099-07-01")]
+    [InlineData(PeriodKind.Year, 701, "1999", null)]
+    [InlineData(PeriodKind.Year, 701, "2100", null)]
     public void Period_name_identifies_its_first_day(PeriodKind kind, int yearStart, string name, string? firstDay) =>
         Assert.Equal(
             firstDay,
@@ -113,6 +117,62 @@ public sealed class NumberFormatTests
             expectedMessage,
             new PeriodRule(PeriodKind.Year, yearStart).Validate(),
             StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData(null, null, "all")]
+    [InlineData("year", null, "2027")]
+    [InlineData("year", "04-05", "2027")]
+    [InlineData("year", "04-06", "2026")]
+    [InlineData("year", "12-31", "2026")]
+    [InlineData("quarter", "07-01", "2026-Q4")]
+    [InlineData("month", "07-01", "2027-04")]
+    [InlineData("week", "01-01", "2027-W14")]
+    [InlineData("day", null, "2027-04-05")]
+    public void Parsed_rule_puts_a_date_in_its_period(string? kind, string? yearStart, string period)
+    {
+        var rule = PeriodRule.Parse(kind, yearStart);
+
+        Assert.Null(rule.Validate());
+        Assert.Equal((kind, yearStart ?? "01-01"), (rule.KindText, rule.YearStartText));
+        Assert.Equal(period, rule.GetPeriodName(rule.GetPeriodStartDate(new DateOnly(2027, 4, 5))));
+    }
+
+    [Theory]
+    [InlineData("Year", null, "A period must be")]
+    [InlineData("", null, "A period must be")]
+    [InlineData("year", "", "MM-DD")]
+    [InlineData("year", "7-01", "MM-DD")]
+    [InlineData("year", "+7-01", "MM-DD")]
+    [InlineData("year", "07/01", "MM-DD")]
+    [InlineData("year", "31-07", "MM-DD")]
+    [InlineData("quarter", "04-06", "whole months")]
+    [InlineData("month", "04-06", "whole months")]
+    [InlineData("week", "07-01", "can be set only")]
+    [InlineData("day", "07-01", "can be set only")]
+    [InlineData(null, "07-01", "can be set only")]
+    public void Rejects_an_invalid_period_or_fiscal_year(string? kind, string? yearStart, string expectedMessage) =>
+        Assert.Contains(expectedMessage, PeriodRule.Parse(kind, yearStart).Validate(), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("{end:yyyy}-{id}", 701, "2027-1", "2026-07-01")]
+    [InlineData("{end:yy}-{id}", 701, "27-1", "2026-07-01")]
+    [InlineData("{end:yyyy}-{id}", 101, "2027-1", "2027-01-01")]
+    [InlineData("{end:yy}-{id}", 101, "27-1", "2027-01-01")]
+    [InlineData("{yyyy}-{id}", 701, "2000-1", "2001-01-01")]
+    [InlineData("{yyyy}-{id}", 701, "1999-1", null)]
+    [InlineData("{yyyy}-{MM}-{id}", 701, "2099-01-1", null)]
+    [InlineData("{yyyy}{MM}{dd}-{id}", 701, "20991231-1", "2099-12-31")]
+    [InlineData("{yyyy}Q{q}-{id}", 406, "2026Q2-1", "2026-07-06")]
+    public void Number_of_a_fiscal_year_is_parsed_to_a_valid_date(
+        string format,
+        int start,
+        string text,
+        string? date
+    ) =>
+        Assert.Equal(
+            date,
+            NumberFormat.Parse(format, new PeriodRule(PeriodKind.Year, start)).ParseNumber(text)?.Date.ToString("O")
         );
 
     [Theory]

@@ -240,6 +240,21 @@ public sealed class TreeLimitsTests
         static string GetPath(int number) => $"/{number}".PadRight(pathLength, 'x');
     }
 
+    [Theory]
+    [InlineData('x', 3000)]
+    [InlineData('€', 1000)]
+    public void The_size_of_a_transaction_includes_the_bytes_of_its_paths(char letter, int length)
+    {
+        // The paths alone have 3,001 bytes each, so 350 of them fit and 361 do not.
+        var check = new CheckNode("/" + new string(letter, length));
+
+        Assert.Null(Validate(count: 350));
+        Assert.Contains("exceed 1 MiB", Validate(count: 361), StringComparison.Ordinal);
+
+        string? Validate(int count) =>
+            new UpdateTreeCommand([.. Enumerable.Repeat(check, count)], AclIdentity.Anyone).Validate();
+    }
+
     [Fact]
     public void The_size_of_a_transaction_includes_the_replacements_of_auth_entries()
     {
