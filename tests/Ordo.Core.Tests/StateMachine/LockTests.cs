@@ -24,6 +24,24 @@ public sealed class LockTests
         );
     }
 
+    [Fact]
+    public void Each_holder_gets_a_higher_token_even_with_an_older_lease_or_after_a_restart()
+    {
+        var oldest = _driver.GrantLease();
+        var first = _driver.AddContender();
+        var firstToken = _driver.GetToken(first);
+        _driver.ClaimLock(oldest);
+        _driver.ExpireLease(first);
+        var secondToken = _driver.GetToken(oldest);
+        _driver.ReleaseLock(oldest);
+
+        var restarted = _driver.Restart();
+        restarted.ClaimLock(oldest);
+
+        Assert.True(secondToken > firstToken);
+        Assert.True(restarted.GetToken(oldest) > secondToken);
+    }
+
     [Theory]
     [InlineData(1, CommandStatus.LockHeld)]
     [InlineData(2, CommandStatus.ConfigurationMismatch)]

@@ -151,6 +151,28 @@ public sealed class PrincipalAuthorizationTests
     }
 
     [Fact]
+    public void Only_an_admin_can_skip_IDs_resume_a_sequence_or_delete_its_history()
+    {
+        var admin = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin).TokenPrincipal;
+        var writer = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).TokenPrincipal;
+        _driver.NextIds("ids");
+        _driver.Apply(new CreateRegisterCommand("invoices", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        Command[] commands =
+        [
+            new AdvanceSequenceCommand("ids", "10"),
+            Resume.After("ids", "20"),
+            new ResumeNewNamesCommand(),
+            new SetKeyRetentionCommand("ids", IdempotencyKeyRules.MinRetentionMs),
+            new ExpireSequenceKeysCommand("ids"),
+            new DeleteSequenceCommand("ids", Purge: true),
+            new TrimRegisterCommand("invoices", "2026"),
+        ];
+
+        Assert.All(commands, command => Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, command)));
+        Assert.All(commands, command => Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(admin, command)));
+    }
+
+    [Fact]
     public void A_writer_can_create_the_topic_of_a_replica_within_its_prefix()
     {
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);

@@ -28,6 +28,17 @@ public sealed class RegisterTests
     }
 
     [Fact]
+    public void Clocks_do_not_affect_the_period()
+    {
+        var laterYear = new DateTimeOffset(2030, 6, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        IssueNumbers(NewYearsEve);
+
+        (_driver.ClusterTimeMs, _driver.WallClockMs) = (laterYear, laterYear);
+
+        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
+    }
+
+    [Fact]
     public void Retry_with_the_same_key_returns_the_first_result_for_any_date()
     {
         var first = IssueNumbers(NewYearsEve, key: "order-1");
