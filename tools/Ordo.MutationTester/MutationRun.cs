@@ -14,13 +14,18 @@ internal sealed class MutationRun(MutationTarget target, string testFilter)
     /// <summary>Tests all mutants, or a sample in which every mutant has the same chance to be included.</summary>
     public List<Mutant> Test(int? sampleSize, int seed)
     {
+        if (sampleSize is null)
+        {
+            return Save(ResultsPath, Save(ListPath, _stryker.TestAllMutants(testFilter)));
+        }
+
         var all = Save(ListPath, _stryker.ListMutants());
         File.Delete(ResultsPath); // The previous results do not belong to this list.
 
         // Stryker selects mutants by location, so the mutants that share a location are sampled together.
         var spans = all.Select(mutant => mutant.Span).Distinct().ToArray();
         new Random(seed).Shuffle(spans);
-        var sample = spans.Take(sampleSize ?? spans.Length).ToHashSet();
+        var sample = spans.Take(sampleSize.Value).ToHashSet();
         return Save(ResultsPath, TestSelected(all.FindAll(mutant => sample.Contains(mutant.Span)), all));
     }
 

@@ -1,37 +1,101 @@
+using System.IO.Enumeration;
+
 namespace Ordo.MutationTester;
 
-/// <summary>A project to mutate. Its tests are those of Ordo.Core.Tests in the namespace of the project.</summary>
-/// <param name="SlowTests">Parts of the names of tests that take too long to run for each mutant.</param>
-internal sealed record MutationTarget(string Name, string Project, string[] SlowTests)
+/// <summary>Source files to mutate, and the tests that are fast enough to run for each mutant.</summary>
+internal sealed record MutationTarget(string Name, string Project, string TestProject = "Ordo.Core.Tests")
 {
+    /// <summary>Globs for the files to mutate, relative to the project.</summary>
+    public required string[] Files { get; init; }
+
+    public string[] ExcludedFiles { get; init; } = [];
+
+    /// <summary>A test runs if its full name contains one of these texts, and none of <see cref="SlowTests"/>.</summary>
+    public required string[] Tests { get; init; }
+
     public static IReadOnlyList<MutationTarget> All { get; } =
     [
-        new("raft", "Ordo.Raft", ["RandomRaftScheduleTests"]),
-        new(
-            "state-machine",
-            "Ordo.StateMachine",
+        new("numbering", "Ordo.StateMachine")
+        {
+            Files = ["Modules/Sequences/*.cs", "Modules/Registers/*.cs"],
+            // These files only list or export a register, or estimate its size.
+            ExcludedFiles =
             [
-                "A_state_from_a_snapshot_has_the_same_results",
-                "Distinct_numbers_never_format_to_the_same_text",
-                "Every_number_is_issued_once_and_accounted_for",
-                "Incremental_hash_equals_the_recomputed_hash",
-                "No_text_repeats_across_series",
-                "RegisterFootprintTests",
-                "Rejects_a_snapshot_with_any_flipped_bit",
-                "Series_are_limited_and_count_against_the_quota",
-                "Size_estimate",
-                "Snapshot_detects_a_flipped_bit_in_any_record",
-                "State_machine_matches_the_reference_model",
-                "The_ephemeral_nodes_of_a_lease_are_limited",
-                "The_largest_valid_command_fits_in_the_log",
-            ]
-        ),
+                "*Csv*",
+                "*Description.cs",
+                "*Footprint.cs",
+                "*Query.cs",
+                "*Reads.cs",
+                "*Scan.cs",
+                .. KeyFiles,
+            ],
+            Tests =
+            [
+                .. KeyTests,
+                "AdvanceTests",
+                "Damaged",
+                "InconsistentSnapshotTests",
+                "NumberFormatTests",
+                "RestoreTests",
+                "SequenceDeletionTests",
+                "SequenceTests",
+                "SettingMismatchTests",
+                "StateLimitsTests",
+                "SuspensionTests",
+            ],
+        },
+        new("keys", "Ordo.StateMachine") { Files = KeyFiles, Tests = KeyTests },
+        new("history", "Ordo.StateMachine")
+        {
+            Files = ["Kernel/History/*.cs"],
+            Tests = [.. KeyTests, "AdvanceTests", "InconsistentSnapshotTests", "MessageStorageTests"],
+        },
+        new("rocksdb", "Ordo.Server", "Ordo.Server.Tests")
+        {
+            Files = ["Runtime/Persistence/RocksDb/*.cs"],
+            Tests = ["RocksDbHistoryStoreTests"],
+        },
+        new("raft", "Ordo.Raft") { Files = ["*.cs"], Tests = ["Ordo.Raft.Tests"] },
     ];
+
+    private static string[] KeyFiles =>
+        ["Kernel/Idempotency/*.cs", "Modules/*/*Keys*.cs", "Modules/*/RequestFingerprint.cs"];
+
+    private static string[] KeyTests =>
+        [
+            "DocumentKeyTests",
+            "Every_command_round_trips",
+            "HistoryTests",
+            "IdempotencyKeyTests",
+            "IdsForKeysTests",
+            "RegisterTests",
+            "Rejects_malformed_bytes",
+            "SeriesAndFormatTests",
+            "SessionTests",
+            "ValidationRulesTests",
+        ];
+
+    /// <summary>Parts of the names of tests that take too long to run for each mutant.</summary>
+    private static string[] SlowTests =>
+        [
+            "Distinct_numbers_never_format_to_the_same_text",
+            "RandomRaftScheduleTests",
+            "Series_are_limited_and_count_against_the_quota",
+            "Steady_retention_needs_few_reads_and_buckets",
+        ];
+
+    public bool Contains(string path) =>
+        Files.Any(glob => Matches(glob, path)) && !ExcludedFiles.Any(glob => Matches(glob, path));
 
     /// <summary>Selects the tests whose names contain one of the given texts, or the fast tests by default.</summary>
     public string CreateTestFilter(string[] names) =>
-        names.Length == 0 ? FastTestsFilter : string.Join('|', names.Select(name => $"FullyQualifiedName~{name}"));
+        names.Length > 0
+            ? MatchAny(names)
+            : $"({MatchAny(Tests)})" + string.Concat(SlowTests.Select(name => $"&FullyQualifiedName!~{name}"));
 
-    private string FastTestsFilter =>
-        $"FullyQualifiedName~{Project}.Tests" + string.Concat(SlowTests.Select(name => $"&FullyQualifiedName!~{name}"));
+    private static string MatchAny(string[] names) =>
+        string.Join('|', names.Select(name => $"FullyQualifiedName~{name}"));
+
+    private bool Matches(string glob, string path) =>
+        FileSystemName.MatchesSimpleExpression($"src/{Project}/{glob}", path);
 }

@@ -8,7 +8,7 @@ var seed = new Option<int>("--seed") { Description = "The seed of the sample.", 
 var retest = new Option<bool>("--retest") { Description = "Test only the mutants that the last run did not kill." };
 var tests = new Option<string[]>("--tests")
 {
-    Description = "Run the tests of Ordo.Core.Tests whose names contain one of these texts, instead of the fast tests.",
+    Description = "Run the tests whose names contain one of these texts, instead of the fast tests.",
     AllowMultipleArgumentsPerToken = true,
 };
 

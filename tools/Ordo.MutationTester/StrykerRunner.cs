@@ -17,17 +17,29 @@ internal sealed class StrykerRunner(MutationTarget target)
     /// <summary>Returns the mutants that compile, in source order, without testing them.</summary>
     public List<Mutant> ListMutants()
     {
-        Console.WriteLine($"Listing the mutants of {target.Project}.");
+        Console.WriteLine($"Listing the mutants of {target.Name}.");
 
         // Stryker has no list command, but it reports the mutants that a filter ignores. It needs some test to run.
-        var mutants = Run(["**/*.cs{0..1}"], "FullyQualifiedName~VoterSetTests", coverageAnalysis: "off");
-        mutants.RemoveAll(mutant => mutant.Status == "CompileError");
+        string[] patterns = [.. target.Files.Select(glob => $"**/{glob}{{0..1}}")];
+        var mutants = Run(patterns, target.CreateTestFilter([target.Tests[0]]), coverageAnalysis: "off");
+        mutants.RemoveAll(mutant => mutant.Status == "CompileError" || !target.Contains(mutant.Span.Path));
         return mutants.FindAll(mutant => !IsRedundant(mutant));
 
         // Stryker skips the removal of a block when it tests another mutant in that block.
         bool IsRedundant(Mutant mutant) =>
             mutant.Mutator == "Block removal mutation"
             && mutants.Exists(other => mutant.Span.Contains(other.Span) && other != mutant);
+    }
+
+    public List<Mutant> TestAllMutants(string testFilter)
+    {
+        string[] patterns =
+        [
+            .. target.Files.Select(glob => $"**/{glob}"),
+            .. target.ExcludedFiles.Select(glob => $"!**/{glob}"),
+        ];
+        return Run(patterns, testFilter, coverageAnalysis: "perTest")
+            .FindAll(mutant => mutant.Status is not ("CompileError" or "Ignored"));
     }
 
     public List<Mutant> TestMutants(
@@ -75,7 +87,7 @@ internal sealed class StrykerRunner(MutationTarget target)
             ["ORDO_TEST_SLOTS"] = Path.Combine(OutputDirectory, "slots"),
         };
         var exitCode = TestChildProcess.RunInForeground(
-            Path.Combine("tests", "Ordo.Core.Tests"),
+            Path.Combine("tests", target.TestProject),
             "dotnet",
             arguments,
             environment
