@@ -33,7 +33,7 @@ public sealed class AgingTests
     private long _keyCount;
 
     [Fact]
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.Seeds)]
     public void No_request_is_rejected_and_only_counters_formats_and_the_key_index_accumulate()
     {
         Run(Principal.System, new SetBudgetsCommand(MemoryBudget.FromHeapSize(HeapBytes)));

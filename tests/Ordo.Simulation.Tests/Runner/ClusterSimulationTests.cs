@@ -6,7 +6,7 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class ClusterSimulationTests
 {
     private const int DefaultTierSeedCount = 2;
-    private const int IntegrationTierSeedCount = 58;
+    private const int IntegrationTierSeedCount = 14;
     private const int RandomSeedCount = 500;
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class DeterminismTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.Seeds)]
     public void Same_seed_produces_the_same_trace_with_lock_clients()
     {
         using var first = new HashingWriter();
