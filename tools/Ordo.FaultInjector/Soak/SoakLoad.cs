@@ -13,7 +13,7 @@ internal sealed class SoakLoad(ISequence sequence)
 
     private const int NumbersPerSecond = 3_000;
     private const int BurstSize = 100;
-    private const int ConcurrentBurstCount = 4;
+    private const int ConcurrentBurstCount = 10;
 
     private static readonly DateOnly Date = new(2026, 1, 1);
 
