@@ -10,7 +10,7 @@ internal enum Delivery
     Duplicated,
 }
 
-/// <summary>An unreliable network between one client and a server, for the demo and the benchmark.</summary>
+/// <summary>An unreliable network between one client and a server, for the demo.</summary>
 internal sealed class LossyRelay : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
