@@ -1,31 +1,25 @@
 namespace Ordo.MutationTester;
 
-/// <summary>A range of characters in a source file. The path is relative to the repository.</summary>
-internal sealed record SourceSpan(string Path, int Start, int End)
+internal enum MutantStatus
 {
-    public bool Contains(SourceSpan other) => Start <= other.Start && other.End <= End && Path == other.Path;
+    /// <summary>No test executes the changed code.</summary>
+    NotReached,
+    Survived,
+    Timeout,
 
-    public string ToStrykerPattern() => $"**/{Path}{{{Start}..{End}}}";
+    /// <summary>The mutant ended the test process, for example with a stack overflow.</summary>
+    Crashed,
+    Killed,
 }
 
-/// <summary>One change to the source code, and the status that Stryker reported for it.</summary>
-internal sealed record Mutant(
-    SourceSpan Span,
-    int Line,
-    string Mutator,
-    string Original,
-    string Replacement,
-    string Status
-)
+/// <summary>One change to the source code.</summary>
+/// <param name="Id">The number that activates the change in the mutated assembly.</param>
+/// <param name="Path">The source file, relative to the repository.</param>
+internal sealed record Mutant(int Id, string Path, int Line, string Original, string Replacement)
 {
-    /// <summary>
-    /// Whether a test failed. Stryker's own score also counts timeouts, but a busy machine can cause those.
-    /// </summary>
-    public bool IsKilled => Status == "Killed";
+    public MutantStatus Status { get; init; }
 
-    public bool IsSameChangeAs(Mutant other) => this with { Status = other.Status } == other;
-
-    public override string ToString() => $"{Status} {Span.Path}:{Line}: {Shorten(Original)} -> {Shorten(Replacement)}";
+    public override string ToString() => $"{Status} {Path}:{Line}: {Shorten(Original)} -> {Shorten(Replacement)}";
 
     private static string Shorten(string code)
     {

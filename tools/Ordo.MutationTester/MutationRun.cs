@@ -1,76 +1,83 @@
 using System.Text.Json;
+using Ordo.TestKit;
 
 namespace Ordo.MutationTester;
 
-/// <summary>Chooses the mutants to test, and keeps their results for a later retest.</summary>
-internal sealed class MutationRun(MutationTarget target, string testFilter)
+/// <summary>Chooses the mutants to test, starts workers that test them, and keeps the results for a retest.</summary>
+internal sealed class MutationRun(MutationTarget target, string[] testNames)
 {
-    private readonly StrykerRunner _stryker = new(target);
+    private readonly MutatedProject _project = new(target);
+    private readonly string _directory = Path.GetFullPath($"artifacts/mutation/{target.Name}");
 
-    private string ListPath => Path.Combine(_stryker.OutputDirectory, "mutants.json");
+    private string ResultsPath => Path.Combine(_directory, "results.json");
 
-    private string ResultsPath => Path.Combine(_stryker.OutputDirectory, "results.json");
-
-    /// <summary>Tests all mutants, or a sample in which every mutant has the same chance to be included.</summary>
+    /// <summary>Tests all mutants, or a random sample of them.</summary>
     public List<Mutant> Test(int? sampleSize, int seed)
     {
-        if (sampleSize is null)
-        {
-            return Save(ResultsPath, Save(ListPath, _stryker.TestAllMutants(testFilter)));
-        }
-
-        var all = Save(ListPath, _stryker.ListMutants());
-        File.Delete(ResultsPath); // The previous results do not belong to this list.
-
-        // Stryker selects mutants by location, so the mutants that share a location are sampled together.
-        var spans = all.Select(mutant => mutant.Span).Distinct().ToArray();
-        new Random(seed).Shuffle(spans);
-        var sample = spans.Take(sampleSize.Value).ToHashSet();
-        return Save(ResultsPath, TestSelected(all.FindAll(mutant => sample.Contains(mutant.Span)), all));
+        var all = _project.ListMutants();
+        var shuffled = all.ToArray();
+        new Random(seed).Shuffle(shuffled);
+        var sample = all.Intersect(shuffled.Take(sampleSize ?? all.Count)).ToList();
+        Console.WriteLine($"Testing {sample.Count} of {all.Count} mutants.");
+        return Save(TestInWorkers(sample));
     }
 
-    /// <summary>Tests the mutants that the last run did not kill, and returns them with those that it killed.</summary>
+    /// <summary>Tests the mutants that the last run did not detect, and returns them with all its others.</summary>
     public List<Mutant> Retest()
     {
-        if (!File.Exists(ResultsPath))
+        var previous = File.Exists(ResultsPath)
+            ? JsonSerializer.Deserialize<List<Mutant>>(File.ReadAllText(ResultsPath))!
+            : throw new InvalidOperationException(
+                $"There are no results in {ResultsPath}. Run without --retest first."
+            );
+        if (previous.Select(mutant => mutant with { Status = default }).Except(_project.ListMutants()).Any())
         {
-            throw new InvalidOperationException($"There are no results in {ResultsPath}. Run without --retest first.");
+            throw new InvalidOperationException($"{target.Project} has changed. Run again without --retest.");
         }
-
-        var previous = Load(ResultsPath);
-        var remaining = previous.FindAll(mutant => !mutant.IsKilled);
-        var retested = TestSelected(remaining, Load(ListPath));
 
         // This run may use fewer tests than the last one, so missing coverage does not replace an earlier result.
-        var merged = remaining.Zip(retested, (before, after) => after.Status == "NoCoverage" ? before : after);
-        return Save(ResultsPath, [.. previous.Where(mutant => mutant.IsKilled), .. merged]);
+        var retested = TestInWorkers(previous.FindAll(mutant => mutant.Status <= MutantStatus.Survived))
+            .Where(mutant => mutant.Status != MutantStatus.NotReached)
+            .ToDictionary(mutant => mutant.Id);
+        return Save(previous.ConvertAll(mutant => retested.GetValueOrDefault(mutant.Id, mutant)));
     }
 
-    private List<Mutant> TestSelected(List<Mutant> selected, List<Mutant> all)
+    private List<Mutant> TestInWorkers(List<Mutant> mutants)
     {
-        Console.WriteLine($"Testing {selected.Count} of {all.Count} mutants.");
-        if (selected.Count == 0)
+        var program = _project.BuildTests();
+        var job = new MutationJob(_directory, target.Name, testNames, [.. mutants.Select(mutant => mutant.Id)]);
+        Directory.CreateDirectory(_directory);
+        File.Delete(job.CoveragePath);
+        File.WriteAllText(job.ProgressPath, "");
+        var jobPath = Path.Combine(_directory, "job.json");
+        File.WriteAllText(jobPath, JsonSerializer.Serialize(job));
+
+        // The worker does not inherit ORDO_REWRITE, so mutants cannot rewrite the golden files.
+        var environment = new Dictionary<string, string>
         {
-            return [];
+            ["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location,
+            [MutationJob.PathVariable] = jobPath,
+        };
+        while (job.ReadProgress().Count < mutants.Count)
+        {
+            var exitCode = TestChildProcess.RunInForeground(".", "dotnet", [program], environment);
+            if (!File.Exists(job.CoveragePath))
+            {
+                throw new InvalidOperationException("The tests fail without any mutant. See the output above.");
+            }
+
+            if (exitCode != 0)
+            {
+                job.Report(MutantStatus.Crashed);
+            }
         }
 
-        // A pattern also matches the mutants that are nested in its span. Excluding them saves time.
-        var included = selected.Select(mutant => mutant.Span).Distinct().ToList();
-        var excluded = all.Select(mutant => mutant.Span)
-            .Distinct()
-            .Where(span => included.Exists(outer => outer.Contains(span)) && !included.Exists(span.Contains));
-        var results = _stryker.TestMutants(included, excluded, testFilter);
-        return selected.ConvertAll(mutant =>
-            results.Find(mutant.IsSameChangeAs)
-            ?? throw new InvalidOperationException($"{mutant.Span.Path} has changed. Run again without --retest.")
-        );
+        return [.. mutants.Zip(job.ReadProgress(), (mutant, status) => mutant with { Status = status })];
     }
 
-    private static List<Mutant> Load(string path) => JsonSerializer.Deserialize<List<Mutant>>(File.ReadAllText(path))!;
-
-    private static List<Mutant> Save(string path, List<Mutant> mutants)
+    private List<Mutant> Save(List<Mutant> mutants)
     {
-        File.WriteAllText(path, JsonSerializer.Serialize(mutants));
+        File.WriteAllText(ResultsPath, JsonSerializer.Serialize(mutants));
         return mutants;
     }
 }

@@ -10,7 +10,7 @@ internal sealed record MutationTarget(string Name, string Project, string TestPr
 
     public string[] ExcludedFiles { get; init; } = [];
 
-    /// <summary>A test runs if its full name contains one of these texts, and none of <see cref="SlowTests"/>.</summary>
+    /// <summary>A test runs if its name contains one of these texts, and none of <see cref="SlowTests"/>.</summary>
     public required string[] Tests { get; init; }
 
     public static IReadOnlyList<MutationTarget> All { get; } =
@@ -65,13 +65,16 @@ internal sealed record MutationTarget(string Name, string Project, string TestPr
         [
             "DocumentKeyTests",
             "Every_command_round_trips",
+            "HistoryLayerTests",
             "HistoryTests",
             "IdempotencyKeyTests",
             "IdsForKeysTests",
+            "NumberingRulesTests",
             "RegisterTests",
             "Rejects_malformed_bytes",
             "SeriesAndFormatTests",
             "SessionTests",
+            "StoredResultTests",
             "ValidationRulesTests",
         ];
 
@@ -79,22 +82,24 @@ internal sealed record MutationTarget(string Name, string Project, string TestPr
     private static string[] SlowTests =>
         [
             "Distinct_numbers_never_format_to_the_same_text",
+            "Parsed_date_is_the_first_day_with_that_text",
+            "Plain_keys_leave_space_for_numbers",
             "RandomRaftScheduleTests",
+            "Register_with_series_has_a_limited_number_of_formats",
             "Series_are_limited_and_count_against_the_quota",
             "Steady_retention_needs_few_reads_and_buckets",
+            "The_messages_of_many_users_leave_space_for_numbers",
         ];
 
     public bool Contains(string path) =>
         Files.Any(glob => Matches(glob, path)) && !ExcludedFiles.Any(glob => Matches(glob, path));
 
     /// <summary>Selects the tests whose names contain one of the given texts, or the fast tests by default.</summary>
-    public string CreateTestFilter(string[] names) =>
-        names.Length > 0
-            ? MatchAny(names)
-            : $"({MatchAny(Tests)})" + string.Concat(SlowTests.Select(name => $"&FullyQualifiedName!~{name}"));
+    public bool SelectsTest(string test, string[] names) =>
+        names.Length > 0 ? ContainsAny(test, names) : ContainsAny(test, Tests) && !ContainsAny(test, SlowTests);
 
-    private static string MatchAny(string[] names) =>
-        string.Join('|', names.Select(name => $"FullyQualifiedName~{name}"));
+    private static bool ContainsAny(string test, string[] names) =>
+        names.Any(name => test.Contains(name, StringComparison.Ordinal));
 
     private bool Matches(string glob, string path) =>
         FileSystemName.MatchesSimpleExpression($"src/{Project}/{glob}", path);

@@ -3,9 +3,9 @@ using Ordo.MutationTester;
 
 var targetName = new Argument<string>("target") { Description = "The code to mutate." };
 targetName.AcceptOnlyFromAmong([.. MutationTarget.All.Select(target => target.Name)]);
-var sample = new Option<int?>("--sample") { Description = "Mutate only this many randomly chosen source locations." };
+var sample = new Option<int?>("--sample") { Description = "Test only this many randomly chosen mutants." };
 var seed = new Option<int>("--seed") { Description = "The seed of the sample.", DefaultValueFactory = _ => 1 };
-var retest = new Option<bool>("--retest") { Description = "Test only the mutants that the last run did not kill." };
+var retest = new Option<bool>("--retest") { Description = "Test only the mutants that survived the last run." };
 var tests = new Option<string[]>("--tests")
 {
     Description = "Run the tests whose names contain one of these texts, instead of the fast tests.",
@@ -36,7 +36,7 @@ command.SetAction(arguments =>
     }
 
     var target = MutationTarget.All.Single(target => target.Name == arguments.GetValue(targetName));
-    var run = new MutationRun(target, target.CreateTestFilter(arguments.GetValue(tests) ?? []));
+    var run = new MutationRun(target, arguments.GetValue(tests) ?? []);
     try
     {
         PrintResults(arguments.GetValue(retest) ? run.Retest() : run.Test(sampleSize, arguments.GetValue(seed)));
@@ -54,13 +54,13 @@ return parsed.Errors.Count > 0 ? 2 : commandExitCode;
 
 static void PrintResults(List<Mutant> mutants)
 {
-    foreach (var mutant in mutants.Where(mutant => !mutant.IsKilled))
+    foreach (var mutant in mutants.Where(mutant => mutant.Status != MutantStatus.Killed))
     {
         Console.WriteLine(mutant);
     }
 
     var counts = mutants.CountBy(mutant => mutant.Status).OrderByDescending(count => count.Value);
     Console.WriteLine(string.Join(", ", counts.Select(count => $"{count.Key}: {count.Value}")));
-    var killed = mutants.Count(mutant => mutant.IsKilled);
+    var killed = mutants.Count(mutant => mutant.Status == MutantStatus.Killed);
     Console.WriteLine($"Killed {killed} of {mutants.Count} mutants ({100.0 * killed / mutants.Count:F1}%).");
 }
