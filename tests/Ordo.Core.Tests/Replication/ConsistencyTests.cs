@@ -4,7 +4,7 @@ using Ordo.StateMachine.Tests;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>Tests the guarantees of durability and order with one fault at a time. The simulator combines them.</summary>
+/// <summary>Tests durability and order with one fault at a time. The simulator combines them.</summary>
 public sealed class ConsistencyTests
 {
     private const int LongerThanAnElectionMs = 2000;

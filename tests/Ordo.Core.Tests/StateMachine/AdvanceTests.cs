@@ -25,6 +25,18 @@ public sealed class AdvanceTests
     }
 
     [Fact]
+    public void Plain_sequence_advances_only_forward_and_at_most_to_its_last_ID()
+    {
+        _driver.Require(new NextIdsCommand(Name, Count: 10));
+        Assert.Equal(new AdvancedSequence("11", "11", 0), Advance("3"));
+        Assert.Equal(new AdvancedSequence("11", "16", 5), Advance("15"));
+
+        _driver.Require(new AdvanceSequenceCommand(Name, $"{long.MaxValue}"), CommandStatus.SequenceExhausted);
+        Advance($"{long.MaxValue - 1}");
+        Assert.Equal($"{long.MaxValue}", _driver.Next(Name));
+    }
+
+    [Fact]
     public void Period_without_numbers_skips_any_distance_in_one_row_and_can_still_be_declared()
     {
         var create = Yearly with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } };
@@ -65,6 +77,39 @@ public sealed class AdvanceTests
     }
 
     [Fact]
+    public void Each_series_has_its_own_ranges_and_voids()
+    {
+        _driver.Require(Yearly with { FormatPattern = "{series}-{yyyy}-{id}" });
+        Advance("A-2026-3");
+        Advance("B-2026-4");
+        _driver.Require(new VoidNumberCommand(Name, "A-2026-1", "unused"));
+        _driver.Require(new VoidNumberCommand(Name, "B-2026-2", "unused"));
+
+        var exceptions = RegisterTests.ReadAllNumbers(_driver.State, Name, new() { OnlyExceptions = true });
+
+        Assert.Equal(
+            [
+                "Void A-2026-1..",
+                "Skipped A-2026-2..A-2026-3",
+                "Skipped B-2026-1..",
+                "Void B-2026-2..",
+                "Skipped B-2026-3..B-2026-4",
+            ],
+            exceptions.Select(row => $"{row.Kind} {row.FormattedNumber}..{row.LastFormattedNumber}")
+        );
+    }
+
+    [Fact]
+    public void Advance_and_request_that_do_not_fit_the_disk_budget_are_rejected()
+    {
+        _driver.Require(Yearly);
+        _driver.Require(new SetBudgetsCommand(_driver.State.Quotas.Memory.Bytes, DiskBytes: 0));
+
+        _driver.Require(new AdvanceSequenceCommand(Name, "R-2026-5"), CommandStatus.QuotaExceeded);
+        _driver.Require(new IssueNumbersCommand(Name, Date), CommandStatus.QuotaExceeded);
+    }
+
+    [Fact]
     public void Reason_must_be_one_line() =>
         Assert.All("\n\u0085\u2028\u2029", separator =>
             Assert.NotNull(new AdvanceSequenceCommand(Name, "R-2026-1", $"a{separator}b").Validate())
@@ -77,6 +122,7 @@ public sealed class AdvanceTests
         var used = new ResumeEvidence.UsedNumbers(["R-2026-15000000"]);
         _driver.Require(new ResumeSequenceCommand(Name, used), CommandStatus.NumberTooFarAhead);
         Advance("R-2026-15000000");
+        Advance("R-2026-30000000");
     }
 
     [Fact]
@@ -107,6 +153,34 @@ public sealed class AdvanceTests
         _driver.Require(new VoidNumberCommand(Name, "R-2026-3", "never printed"));
         _driver.Next(Name, Date.AddMonths(-2));
         Assert.Equal(Date, Read(_driver.State)[^1].DocumentDate);
+    }
+
+    [Fact]
+    public void Range_with_an_earlier_date_keeps_its_text_and_does_not_let_chronological_dates_go_backward()
+    {
+        _driver.Require(Yearly with { FormatPattern = "R-{yyyy}-{MM}-{id}", IsChronological = true });
+        _driver.Next(Name, Date);
+        Advance("R-2026-02-5");
+
+        var period = Assert.Single(_driver.State.Registers.DescribePeriod(Name, "2026").Counters);
+        Assert.Equal(("R-2026-05-1", "R-2026-02-5"), (period.FirstFormattedNumber, period.LastFormattedNumber));
+        Assert.Equal("R-2026-05-6", _driver.Next(Name, Date.AddMonths(-2)));
+    }
+
+    [Theory]
+    [InlineData(new[] { 2 }, "R-08-5")]
+    [InlineData(new[] { 4, 3 }, "R-06-5")]
+    [InlineData(new[] { 1, 4 }, "R-07-5")]
+    [InlineData(new[] { 2, 3, 4 }, "R-05-5")]
+    [InlineData(new[] { 1, 2, 3, 4 }, "R-01-5")]
+    public void Chronological_date_follows_the_last_number_that_is_not_void(int[] voidedIds, string next)
+    {
+        _driver.Require(new CreateRegisterCommand(Name, "R-{MM}-{id}", new(PeriodKind.None), IsChronological: true));
+        var numbers = Enumerable.Range(0, 4).Select(months => _driver.Next(Name, Date.AddMonths(months))).ToList();
+
+        Array.ForEach(voidedIds, id => _driver.Require(new VoidNumberCommand(Name, numbers[id - 1], "misdated")));
+
+        Assert.Equal(next, _driver.Next(Name, new DateOnly(2026, 1, 1)));
     }
 
     [Fact]

@@ -65,6 +65,31 @@ public sealed class DocumentKeyTests
         Assert.Equal("north-2026-1", _driver.Apply(other).GetPayload<ReusedIdempotencyKey>().Number);
     }
 
+    [Fact]
+    public void The_numbers_of_a_key_can_be_looked_up()
+    {
+        Issue("order-1", March);
+        var ids = _driver.Apply(new IssueNumbersCommand("invoices", March, Count: 2, "order-2")).Ids;
+        var sequences = _driver.State.Sequences;
+
+        Assert.True(sequences.TryGetIdempotencyKeyInfo("invoices", "order-2", _driver.ClusterTimeMs, out var info));
+        Assert.Equal(["INV-2026-2", "INV-2026-3"], info.NumberTemplate!.FormatRange(info.FirstId, info.LastId));
+        Assert.Equal(ids.KeyExpiresAtMs, info.ExpiresAtMs);
+        Assert.False(sequences.TryGetIdempotencyKeyInfo("invoices", "order-3", _driver.ClusterTimeMs, out _));
+    }
+
+    [Fact]
+    public void A_trim_waits_for_the_newest_key_of_any_series()
+    {
+        var trim = new TrimRegisterCommand("receipts", "2026");
+        _driver.Apply(new IssueNumbersCommand("receipts", March, IdempotencyKey: "old", Series: "north"));
+        _driver.ClusterTimeMs += RetentionMs;
+        _driver.Apply(new IssueNumbersCommand("receipts", March, IdempotencyKey: "new", Series: "south"));
+        _driver.Apply(new ClosePeriodCommand("receipts", "2026"));
+
+        Assert.Equal(CommandStatus.KeysStillRetained, _driver.Apply(trim).Status);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

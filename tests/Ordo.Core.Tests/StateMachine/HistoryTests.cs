@@ -161,6 +161,25 @@ public sealed class HistoryTests
     }
 
     [Theory]
+    [InlineData(HistoryTable.ExpiringKeys, 0)]
+    [InlineData(HistoryTable.PermanentKeys, 0)]
+    [InlineData(HistoryTable.Records, 0)] // The entry.
+    [InlineData(HistoryTable.Records, 1)] // The void.
+    public void A_malformed_item_fails_a_retry(HistoryTable table, int index)
+    {
+        Command request =
+            table == HistoryTable.ExpiringKeys ? new NextIdsCommand("a", IdempotencyKey: "k") : Issue(2026, "k");
+        Require(request);
+        _driver.Apply(new VoidNumberCommand("r", "2026-1", "unused"));
+        var item = State.History.Reader.ReadAll(table).ElementAt(index);
+        var store = State.CopyHistory((_, _) => true);
+        store.Add(table, item with { Value = (byte[])[.. item.Value.Span, 0] });
+        State.ReplaceHistory(store);
+
+        Assert.Throws<HistoryReadException>(() => _driver.Apply(request));
+    }
+
+    [Theory]
     [InlineData(HistoryTable.Records)]
     [InlineData(HistoryTable.PermanentKeys)]
     [InlineData(HistoryTable.Messages)]

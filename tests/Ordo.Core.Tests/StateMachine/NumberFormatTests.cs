@@ -177,6 +177,8 @@ public sealed class NumberFormatTests
 
     [Theory]
     [InlineData("R{id}", "R7", "R07")]
+    [InlineData("{series}/{id}", "a_b.c-1/7", "/7")]
+    [InlineData("{series}/{id}", "a/7", "a b/7")]
     [InlineData("R{id}", "R7", "R7\0")]
     [InlineData("R{id}", "R7", "R+7")]
     [InlineData("{id}{luhn}", "75", "74")]
@@ -190,6 +192,23 @@ public sealed class NumberFormatTests
 
         Assert.NotNull(format.ParseNumber(valid));
         Assert.Null(format.ParseNumber(invalid));
+    }
+
+    [Fact]
+    public void Formats_can_collide_at_the_longest_IDs() =>
+        Assert.True(
+            NumberFormat
+                .Parse("{yyyy}{id}", YearlyReset)
+                .CanProduceSameTextAs(NumberFormat.Parse("2{id:000000000000000000}{yyyy}", YearlyReset))
+        );
+
+    [Fact]
+    public void Schedule_parses_a_number_only_in_the_format_of_its_period()
+    {
+        var schedule = new FormatSchedule(YearlyReset, [("", "A{yyyy}-{id}"), ("2027", "B{yyyy}-{id}")]);
+
+        Assert.All(["A2026-1", "B2027-1"], text => Assert.NotNull(schedule.ParseNumber(text)));
+        Assert.All(["A2027-1", "B2026-1"], text => Assert.Null(schedule.ParseNumber(text)));
     }
 
     [Theory]

@@ -31,6 +31,39 @@ public sealed class SequenceDeletionTests
         Assert.Equal(11, _driver.NextIds().Ids.FirstId);
     }
 
+    [Fact]
+    public void Deleted_and_recreated_sequences_survive_a_snapshot()
+    {
+        foreach (var name in new[] { "a", "b", "c", "d" })
+        {
+            Require(new CreateSequenceCommand(name, StartId: 0));
+            Require(new DeleteSequenceCommand(name));
+        }
+
+        Require(new CreateSequenceCommand("b", StartId: 3, Step: 7));
+        _driver.NextIds("b");
+        _driver = _driver.Restart();
+
+        Assert.Equal(10, _driver.NextIds("b").Ids.FirstId);
+        Assert.All(["a", "c", "d"], name => AssertIsDeleted(new NextIdsCommand(name), nextId: 0));
+    }
+
+    [Fact]
+    public void One_period_with_entries_prevents_a_deletion_and_one_open_period_prevents_a_purge()
+    {
+        Require(new CreateRegisterCommand("a", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        Assert.All([2025, 2026, 2027], year => Require(new IssueNumbersCommand("a", new DateOnly(year, 1, 1))));
+        _driver.CloseAndTrim("a", "2025");
+        Require(new ClosePeriodCommand("a", "2026"));
+
+        Require(new DeleteSequenceCommand("a"), CommandStatus.RegisterNotEmpty);
+        Require(new DeleteSequenceCommand("a", Purge: true), CommandStatus.RegisterNotEmpty);
+
+        Require(new ClosePeriodCommand("a", "2027"));
+        Require(new DeleteSequenceCommand("a", Purge: true));
+        Assert.Equal(_driver.State.Hash, _driver.Restart().State.Hash);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

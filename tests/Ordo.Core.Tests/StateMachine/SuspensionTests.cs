@@ -109,10 +109,72 @@ public sealed class SuspensionTests
         ];
         foreach (var command in commands)
         {
-            var preview = _driver.State.Registers.PreviewResume(command, creation: null, earlierSeries: []);
+            var preview = Preview(command);
             var rejection = preview.Rejection ?? preview.RejectedNumbers.FirstOrDefault()?.Result;
             _driver.Require(command, rejection?.Status ?? CommandStatus.Ok);
         }
+    }
+
+    [Fact]
+    public void Preview_compares_the_used_numbers_with_each_counter()
+    {
+        _driver.BackUpAndRestore();
+
+        var plain = Preview(Resume.After("ids", "12", "25"));
+        var formatted = Preview(Resume.After("inv", "INV-202610-009", "INV-202611-002"));
+
+        Assert.True(plain.WasRestored);
+        Assert.Equal([new UsedCounter("", "", "25", 25, Last: "10", Ahead: 15)], plain.Counters);
+        Assert.Equal(
+            [
+                new UsedCounter("2026-10", "", "INV-202610-009", 9, Last: "INV-202610-001", Ahead: 8),
+                new UsedCounter("2026-11", "", "INV-202611-002", 2, Last: null, Ahead: 2),
+            ],
+            formatted.Counters
+        );
+    }
+
+    [Fact]
+    public void Preview_of_a_sequence_that_the_backup_lacks_uses_its_definition()
+    {
+        _driver.Require(new DeleteSequenceCommand("ids"));
+        _driver.BackUpAndRestore();
+
+        var plain = Preview(Resume.After("new", "25"), new CreateSequenceCommand("new", StartId: 21));
+        var formatted = Preview(Resume.After("new", "INV-202611-002"), CreateMonthly("new"));
+
+        Assert.Equal([new UsedCounter("", "", "25", 25, Last: null, Ahead: 5)], plain.Counters);
+        Assert.Equal("2026-11", Assert.Single(formatted.Counters).Period);
+        Assert.All<Command>([new CreateSequenceCommand("ids"), CreateMonthly("ids")], creation =>
+            Assert.Equal(CommandStatus.SequenceDeleted, Preview(Resume.Unused("ids"), creation).Rejection?.Status)
+        );
+    }
+
+    [Fact]
+    public void Sequence_with_a_single_ID_does_not_resume_as_unused()
+    {
+        Next("single");
+        _driver.BackUpAndRestore();
+        _driver.Require(Resume.Unused("single"), CommandStatus.SequenceAlreadyUsed);
+    }
+
+    [Fact]
+    public void Margin_does_not_affect_a_sequence_that_was_never_restored()
+    {
+        Assert.Equal(Unchanged, _driver.Require(Resume.Omitted("ids", skip: 100)));
+        Assert.Equal("11", Next("ids"));
+    }
+
+    [Fact]
+    public void Register_lists_used_numbers_as_restored_only_while_it_is_suspended()
+    {
+        _driver.BackUpAndRestore();
+        _driver.Require(Resume.After("inv", "INV-202610-003"));
+        _driver.Require(Resume.After("inv", "INV-202610-006"));
+        _driver.Require(new VoidNumberCommand("inv", "INV-202610-002", "unused"));
+
+        var period = Assert.Single(_driver.State.Registers.DescribePeriod("inv", "2026-10").Counters);
+        Assert.Equal((1, 1, 1, 3), (period.IssuedCount, period.VoidedCount, period.RestoredCount, period.SkippedCount));
     }
 
     [Fact]
@@ -257,6 +319,9 @@ public sealed class SuspensionTests
 
     private static CreateRegisterCommand CreateMonthly(string name) =>
         new(name, "INV-{yyyy}{MM}-{id:000}", new PeriodRule(PeriodKind.Month));
+
+    private ResumePreview Preview(ResumeSequenceCommand command, Command? creation = null) =>
+        _driver.State.Registers.PreviewResume(command, creation, earlierSeries: []);
 
     private string Next(string name, DateOnly? date = null) => _driver.Next(name, date);
 }

@@ -36,6 +36,29 @@ public sealed class RocksDbHistoryStoreTests() : HistoryStoreTests(path => Posix
             }
         }
     }
+
+    [Fact]
+    public void Files_that_do_not_form_one_database_are_never_read_as_a_shorter_history()
+    {
+        AddItems(stamp: 1, count: 5);
+        var older = SaveWithoutPublishing();
+        AddItems(stamp: 2, count: 5);
+        var tables = SaveWithoutPublishing().Where(file => RocksDbDirectory.IsTable(file.Name)).ToList();
+
+        // RocksDB itself accepts both an outdated manifest and a directory without one.
+        Assert.Throws<HistoryReadException>(() => Open([.. older.UnionBy(tables, file => file.Name)]));
+        Assert.Throws<HistoryReadException>(() => Open(tables));
+    }
+
+    [Fact]
+    public void Closed_store_never_reports_an_item_as_absent()
+    {
+        var store = Open([]);
+
+        store.Dispose();
+
+        Assert.Throws<HistoryReadException>(() => store.Find(HistoryTable.PermanentKeys, default));
+    }
 }
 
 /// <summary>The contract of <see cref="IHistoryStore"/>. Each store is compared with a history in memory.</summary>
@@ -267,6 +290,11 @@ public abstract class HistoryStoreTests : IDisposable
             Restart();
             Store.FindPresent(HistoryTable.PermanentKeys, [default, key, key]);
         });
+        Assert.Throws<HistoryReadException>(() =>
+        {
+            Restart();
+            return Store.ReadAll(HistoryTable.PermanentKeys).Count();
+        });
     }
 
     public void Dispose()
@@ -300,6 +328,12 @@ public abstract class HistoryStoreTests : IDisposable
             writer => writer.Write([1]),
             () => Store.Save(Freeze(), _snapshots, CancellationToken.None)
         );
+
+    protected IReadOnlyList<SnapshotFile> SaveWithoutPublishing() =>
+        Store.Save(Freeze(), _snapshots, CancellationToken.None);
+
+    protected IHistoryStore Open(IReadOnlyList<SnapshotFile> files) =>
+        DataDirectories.OpenHistoryStore(_snapshots, files);
 
     private void AddSegment(ulong scope, int offset, int count, int valueBytes)
     {
