@@ -34,6 +34,13 @@ internal sealed class TestMethod(Type testClass, MethodInfo method)
 
     private static object? GetArgument(ParameterInfo parameter, object?[] row)
     {
+        if (parameter.IsDefined(typeof(ParamArrayAttribute)))
+        {
+            var values = Array.CreateInstanceFromArrayType(parameter.ParameterType, row.Length - parameter.Position);
+            Array.Copy(row, parameter.Position, values, 0, values.Length);
+            return values;
+        }
+
         var value = parameter.Position < row.Length ? row[parameter.Position] : parameter.DefaultValue;
         var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
         return value is not null && type.IsPrimitive ? Convert.ChangeType(value, type, provider: null) : value;
@@ -53,7 +60,8 @@ internal sealed class TestMethod(Type testClass, MethodInfo method)
             else if (attribute.GetType().Name == "MemberDataAttribute")
             {
                 var name = GetProperty<string>(attribute, "MemberName");
-                foreach (var row in (IEnumerable)testClass.GetProperty(name)!.GetValue(obj: null)!)
+                var source = testClass.GetProperty(name)?.GetMethod ?? testClass.GetMethod(name)!;
+                foreach (var row in (IEnumerable)source.Invoke(obj: null, [])!)
                 {
                     yield return (object?[])
                         row.GetType().GetInterface("ITheoryDataRow")!.GetMethod("GetData")!.Invoke(row, [])!;
