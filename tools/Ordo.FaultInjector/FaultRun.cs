@@ -63,8 +63,11 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         {
             await run.SaveDataDirectoriesAsync();
         }
+        else
+        {
+            soakStorage?.Delete(recursive: true);
+        }
 
-        soakStorage?.Delete(recursive: true);
         RunReport.Write(options, history, violations);
         return violations.Count == 0;
     }

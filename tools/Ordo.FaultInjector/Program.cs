@@ -10,7 +10,7 @@ var seed = RangeOption.Create(
     min: 0,
     max: int.MaxValue
 );
-var seconds = RangeOption.Create("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 7_200);
+var seconds = RangeOption.Create("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 3_600);
 var soak = new Option<bool>("--soak")
 {
     Description = "Add a heavy load and backups, inject faults only once per minute, and chart the members' resources.",

@@ -36,7 +36,8 @@ internal sealed class MutationRun(MutationTarget target, string[] testNames)
         }
 
         // This run may use fewer tests than the last one, so missing coverage does not replace an earlier result.
-        var retested = TestInWorkers(previous.FindAll(mutant => mutant.Status <= MutantStatus.Survived))
+        var undetected = previous.FindAll(mutant => mutant.Status is MutantStatus.NotReached or MutantStatus.Survived);
+        var retested = TestInWorkers(undetected)
             .Where(mutant => mutant.Status != MutantStatus.NotReached)
             .ToDictionary(mutant => mutant.Id);
         return Save(previous.ConvertAll(mutant => retested.GetValueOrDefault(mutant.Id, mutant)));
@@ -63,7 +64,7 @@ internal sealed class MutationRun(MutationTarget target, string[] testNames)
             var exitCode = TestChildProcess.RunInForeground(".", "dotnet", [program], environment);
             if (!File.Exists(job.CoveragePath))
             {
-                throw new InvalidOperationException("The tests fail without any mutant. See the output above.");
+                throw new InvalidOperationException("The tests do not pass without a mutant. See the output above.");
             }
 
             if (exitCode != 0)

@@ -29,6 +29,13 @@ internal sealed class MutationWorker
             .FindAll(Assembly.Load(target.TestProject))
             .Where(test => target.SelectsTest(test.Name, job.TestNames))
             .ToDictionary(test => test.Name);
+        foreach (var name in job.TestNames.Length > 0 ? job.TestNames : target.Tests)
+        {
+            if (!_tests.Keys.Any(test => test.Contains(name, StringComparison.Ordinal)))
+            {
+                throw new InvalidOperationException($"No test of {target.TestProject} has '{name}' in its name.");
+            }
+        }
     }
 
     /// <summary>Returns when the job is done, or when a mutant has made this process unusable.</summary>

@@ -28,7 +28,9 @@ internal sealed class TestMethod(Type testClass, MethodInfo method)
             var instance = Activator.CreateInstance(testClass);
             using var cleanup = instance as IDisposable;
             object?[] arguments = [.. method.GetParameters().Select(parameter => GetArgument(parameter, row))];
-            await (method.Invoke(instance, arguments) as Task ?? Task.CompletedTask);
+
+            // The cast fails for any other kind of result, which could not be awaited here.
+            await ((Task?)method.Invoke(instance, arguments) ?? Task.CompletedTask);
         }
     }
 

@@ -3,8 +3,10 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Client;
 
 /// <summary>Implements <see cref="ITopicConsumer.ConsumeAsync"/> by fetching and acknowledging pages.</summary>
-internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopicConsumer consumer)
+internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ConsumerHandle consumer)
 {
+    private const int PageSize = 1000;
+
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AcknowledgeInterval = TimeSpan.FromSeconds(1);
 
@@ -12,6 +14,8 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopi
 
     public async IAsyncEnumerable<TopicMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        // The read counts as one wait even between its fetches, so that a newer subscription cannot take its place.
+        using var counted = client.MessageWaits.Enter();
         if (await consumer.GetAsync(cancellationToken).ConfigureAwait(false) is null)
         {
             await ConsumerCreation
@@ -57,7 +61,7 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopi
     }
 
     private Task<ConsumerMessagePage> FetchAsync(CancellationToken cancellationToken) =>
-        consumer.FetchAsync(wait: FetchWait, cancellationToken: cancellationToken);
+        consumer.FetchPageAsync(PageSize, FetchWait, after: null, cancellationToken);
 
     /// <summary>Returns false if the consumer was moved. The next fetch then continues at its new position.</summary>
     private Task<bool> TryAcknowledgeAsync(string ackId, CancellationToken cancellationToken) =>

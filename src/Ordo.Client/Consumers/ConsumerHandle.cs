@@ -81,6 +81,17 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         ClientLimits.CheckPage(limit, wait);
         client.UnaryInvoker.ThrowIfClosed();
         using var counted = wait > TimeSpan.Zero ? client.MessageWaits.Enter() : null;
+        return await FetchPageAsync(limit, wait, after, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Fetches without entering the client's limit on waits, which is left to the caller.</summary>
+    public async Task<ConsumerMessagePage> FetchPageAsync(
+        int limit,
+        TimeSpan wait,
+        string? after,
+        CancellationToken cancellationToken
+    )
+    {
         var reply = await client
             .UnaryInvoker.InvokePollAsync(
                 static (member, request, options) => member.Consumers.FetchMessagesAsync(request, options),

@@ -435,6 +435,12 @@ internal sealed partial class Replica<TState>(
                     // A rejection, such as a missing permission, does not go away by itself. Fail the waiting calls
                     // now.
                     FailAppliedOffsetWaiters(rejection);
+                    FailPendingCommands(
+                        new OrdoOutcomeUnknownException(
+                            "The command may or may not have been applied, because the replica cannot read its topic. "
+                                + rejection.Message
+                        )
+                    );
                 }
             }
 

@@ -22,7 +22,7 @@ internal sealed class Soak(FaultRun run)
 
     private string BackupDirectory => Path.Combine(GetStorageDirectory(run.Options), "backups/");
 
-    /// <summary>Returns the directory for the disk images and the backups, which is deleted after the run.</summary>
+    /// <summary>Returns the directory for the disk images and the backups, which only a failed run keeps.</summary>
     public static string GetStorageDirectory(RunOptions options) => Path.Combine(options.OutputDirectory, "storage");
 
     public async Task RunAsync(Func<Task> runRounds)
@@ -33,12 +33,14 @@ internal sealed class Soak(FaultRun run)
         var load = new SoakLoad(client.GetSequence(SoakLoad.SequenceName));
 
         var rounds = runRounds();
-        await Task.WhenAll(
-            rounds,
-            load.RunUntilAsync(rounds),
+        Task[] activities =
+        [
+            .. load.StartSenders(until: rounds),
             RepeatUntilAsync(rounds, SampleInterval, () => SampleAsync(load)),
-            RepeatUntilAsync(rounds, BackupInterval, BackUpAsync)
-        );
+            RepeatUntilAsync(rounds, BackupInterval, BackUpAsync),
+        ];
+        await Task.WhenAll(activities.Select(ReportFailureAsync));
+        await rounds;
 
         Console.WriteLine($"The load has received each number from 1 to {load.CheckNumbers():N0} exactly once.");
         await BackUpAsync();
@@ -52,6 +54,20 @@ internal sealed class Soak(FaultRun run)
         while (await Task.WhenAny(end, timer.WaitForNextTickAsync().AsTask()) != end)
         {
             await action();
+        }
+    }
+
+    /// <summary>Records a failure as a violation at once, because the rest of the soak continues.</summary>
+    private async Task ReportFailureAsync(Task activity)
+    {
+        try
+        {
+            await activity;
+        }
+        catch (Exception error)
+        {
+            Console.WriteLine($"A part of the soak has stopped: {error.Message}");
+            run.History.Add(new Crash(run.History.Now, $"a part of the soak stopped: {error}"));
         }
     }
 

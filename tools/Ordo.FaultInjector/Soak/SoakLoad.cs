@@ -28,8 +28,8 @@ internal sealed class SoakLoad(ISequence sequence)
 
     public long Count => (long)_bursts.Count * BurstSize;
 
-    public Task RunUntilAsync(Task end) =>
-        Task.WhenAll(Enumerable.Range(0, ConcurrentBurstCount).Select(_ => SendBurstsAsync(end)));
+    public List<Task> StartSenders(Task until) =>
+        [.. Enumerable.Range(0, ConcurrentBurstCount).Select(_ => SendBurstsAsync(until))];
 
     /// <summary>Returns how many milliseconds each burst since the last call took, in ascending order.</summary>
     public List<double> DrainLatencies()
