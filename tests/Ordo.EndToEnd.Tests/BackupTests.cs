@@ -10,9 +10,11 @@ using Ordo.Storage;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that a cluster restored from an online backup does not issue any ID twice.</summary>
+[Part(TestPart.Variants)]
 public sealed class BackupTests
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Restored_cluster_does_not_reissue_IDs_issued_after_the_backup()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
@@ -115,7 +117,6 @@ public sealed class BackupTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Separately_started_members_join_the_restored_member()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);

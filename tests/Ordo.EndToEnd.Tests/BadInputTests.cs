@@ -14,6 +14,7 @@ public sealed class BadInputTests(SharedMember shared)
 
     /// <remarks>The errors that need only the parser are tested in <c>Ordo.Cli.Tests</c>.</remarks>
     [Theory]
+    [Part(TestPart.Variants)]
     [Kind(TestKind.Deterministic)]
     [InlineData("no 'ordo nxt'", "nxt")]
     [InlineData("host:port", "next", "invoices", "--server", "nowhere")]
@@ -123,6 +124,7 @@ public sealed class BadInputTests(SharedMember shared)
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Rejected_request_prints_the_server_message_and_exits_with_code_3()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -23,6 +23,7 @@ public sealed class BenchTests
         Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks");
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     public async Task Benchmarks_a_temporary_cluster_and_cleans_up()
     {

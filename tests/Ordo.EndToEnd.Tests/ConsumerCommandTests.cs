@@ -4,6 +4,7 @@ using Ordo.Client;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests <c>ordo consumer</c> against a cluster.</summary>
+[Part(TestPart.Variants)]
 public sealed class ConsumerCommandTests(SharedMember shared)
 {
     private readonly string _topic = SharedMember.CreateUniqueName();
@@ -55,6 +56,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Consumer_keeps_its_position_and_is_listed_until_it_is_deleted()
     {
         await PublishAsync(3);

@@ -21,6 +21,7 @@ public sealed class DemoCommandTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Notices_the_exits_of_members_although_the_caller_has_disabled_SIGCHLD()
     {
         var result = await TestChildProcess.RunAsync(

@@ -43,6 +43,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Startup_reports_a_disk_too_small_for_the_log()
     {
         using var folder = new TemporaryFolder();

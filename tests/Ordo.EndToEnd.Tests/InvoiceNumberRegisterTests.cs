@@ -7,6 +7,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>
 /// Tests invoice numbering on real servers across a year boundary, a leader failure, a restart and a restore.
 /// </summary>
+[Part(TestPart.Variants)]
 public sealed class InvoiceNumberRegisterTests(SharedMember shared)
 {
     private const int CallerCount = 12;
@@ -19,7 +20,6 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     private sealed record Invoice(string Number, string IdempotencyKey, DateOnly Date);
 
     [Fact]
-    [Part(TestPart.Variants)]
     [Kind(TestKind.Exclusive)]
     public async Task Invoices_are_numbered_by_year_without_gaps_across_the_new_year()
     {
@@ -153,6 +153,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

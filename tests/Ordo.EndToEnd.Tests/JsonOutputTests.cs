@@ -5,6 +5,7 @@ using Ordo.EndToEnd.Tests.Locks;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that <c>--json</c> prints the JSON of the HTTP API, although the CLI uses gRPC.</summary>
+[Part(TestPart.Variants)]
 public sealed partial class JsonOutputTests : IAsyncLifetime
 {
     private OrdoUpCluster _cluster = null!;
@@ -84,6 +85,7 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Errors_equal_the_HTTP_response()
     {
         await RunAsync("next plain");

@@ -50,6 +50,7 @@ public sealed class MembershipTests(SharedMember shared)
     }
 
     [Theory]
+    [Part(TestPart.Variants)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Replaced_member_catches_up_after_the_others_have_discarded_their_entries(bool usesEtcd)
@@ -92,6 +93,7 @@ public sealed class MembershipTests(SharedMember shared)
     }
 
     [Theory]
+    [Part(TestPart.Variants)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task New_member_joins_as_a_learner_is_promoted_and_is_removed(bool usesEtcd)
@@ -276,6 +278,7 @@ public sealed class MembershipTests(SharedMember shared)
     }
 
     [Theory]
+    [Part(TestPart.Variants)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task TLS_is_enabled_by_a_rolling_restart_and_then_required(bool usesEtcd)

@@ -4,6 +4,7 @@ using Ordo.Client;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the <c>ordo node</c> commands against a cluster.</summary>
+[Part(TestPart.Variants)]
 public sealed class NodeCommandTests(SharedMember shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -52,6 +53,7 @@ public sealed class NodeCommandTests(SharedMember shared)
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Data_from_a_file_or_standard_input_is_unchanged()
     {
         var cluster = await shared.GetClusterAsync();

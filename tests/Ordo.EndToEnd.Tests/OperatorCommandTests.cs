@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests contexts, global options, and the commands with which operators check a cluster.</summary>
+[Part(TestPart.Variants)]
 public sealed class OperatorCommandTests
 {
     [Fact]
@@ -57,6 +58,7 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Register_commands_say_what_to_do_next()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
@@ -189,6 +191,7 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Verify_lists_a_backup_and_rejects_a_damaged_one()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -2,6 +2,7 @@ namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the commands that write files with links, pipes, devices, other owners and full disks.</summary>
 /// <remarks>The scripts use their own link instead of /dev/stdout, so that a defect cannot harm the machine.</remarks>
+[Part(TestPart.Variants)]
 public sealed class OutputFileTests(SharedMember shared)
 {
     [Fact]
@@ -24,6 +25,7 @@ public sealed class OutputFileTests(SharedMember shared)
         );
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public Task Archive_can_be_read_from_a_pipe_or_extracted_with_tar() =>
         RunAsync(
             """

@@ -8,6 +8,7 @@ using Ordo.Client;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Fills a member, runs the command that its error suggests, and checks that requests succeed again.</summary>
+[Part(TestPart.Variants)]
 public sealed class QuotaRemedyTests : IAsyncLifetime
 {
     private const string AdminToken = "a-token-of-more-than-20";
@@ -119,6 +120,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task A_rejection_names_the_largest_kind_of_data_instead_of_the_requested_one()
     {
         await FillAsync(CreateNodeAsync);

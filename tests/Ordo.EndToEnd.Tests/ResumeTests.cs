@@ -4,6 +4,7 @@ using Ordo.Client;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests what an operator sees and does between a restore and the next number.</summary>
+[Part(TestPart.Variants)]
 public sealed class ResumeTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
@@ -120,6 +121,7 @@ public sealed class ResumeTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -2,6 +2,7 @@ namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the scripts that <c>ordo completion</c> generates.</summary>
 [Kind(TestKind.Deterministic)]
+[Part(TestPart.Variants)]
 public sealed class ShellCompletionTests
 {
     /// <summary>
@@ -84,6 +85,7 @@ public sealed class ShellCompletionTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData("bash", "bash --noprofile --rcfile .zshrc -i")]
     [InlineData("zsh", "zsh -i")]
     public async Task Completion_works_in_an_interactive_shell(string shell, string startCommand)

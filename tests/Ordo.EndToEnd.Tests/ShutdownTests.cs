@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the shutdown of <c>ordo up</c> and <c>ordo serve</c>.</summary>
+[Part(TestPart.Variants)]
 public sealed class ShutdownTests
 {
     [Theory]
@@ -22,10 +23,10 @@ public sealed class ShutdownTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public Task Shutdown_without_automatic_restarts_frees_the_ports() => Shutdown_frees_the_ports("--processes");
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Leader_and_followers_log_no_failure_when_they_stop()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3);

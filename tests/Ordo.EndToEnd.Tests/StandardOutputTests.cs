@@ -1,6 +1,7 @@
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how commands behave when their standard output cannot be written.</summary>
+[Part(TestPart.Variants)]
 public sealed class StandardOutputTests(SharedMember shared)
 {
     [Fact]

@@ -90,6 +90,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Certificate_of_a_deleted_user_remains_invalid_after_recreating_the_user()
     {
         Prerequisite.RequirePrograms("curl");

@@ -3,12 +3,14 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the <c>ordo topic</c> commands against a cluster.</summary>
+[Part(TestPart.Variants)]
 public sealed class TopicCommandTests(SharedMember shared)
 {
     // The count is high enough that publishing and reading each take several requests.
     private const int MessageCount = 3000;
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Watch_receives_each_message_once_when_its_member_is_killed()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");

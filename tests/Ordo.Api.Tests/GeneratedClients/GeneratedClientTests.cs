@@ -33,6 +33,7 @@ public sealed class GeneratedClientTests : IDisposable
     private static IEnumerable<string> ProtoFiles => Protos.Files.Select(file => file.Name);
 
     [Theory]
+    [Part(TestPart.ThirdParty)]
     [InlineData("NSwag", "nswag openapi2csclient /input:openapi.json /namespace:ApiSdk /output:Generated/Client.cs")]
     [InlineData("Kiota", "kiota generate --language CSharp --openapi openapi.json --output Generated")]
     public async Task CSharp_client_calls_every_operation(string generator, string command)

@@ -11,10 +11,12 @@ public sealed class ClientPackageTests(ClientPackages packages)
         RunTestsAsync("node", packages.GetNodeProgram("client.test"));
 
     [Fact]
+    [Part(TestPart.Variants)]
     public Task TypeScript_package_passes_its_own_tests_under_OpenTelemetry() =>
         RunTestsAsync("node", [.. ClientPackages.NodeTracingArguments, packages.GetNodeProgram("client.test")]);
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Every_documented_example_prints_an_invoice_number_from_a_secured_member()
     {
         await packages.InstallAsync();

@@ -1,6 +1,7 @@
 namespace Ordo.EndToEnd.Tests.Clients;
 
 /// <summary>Drives the .NET, Python and TypeScript clients through the same scenarios, on real processes.</summary>
+[Part(TestPart.Variants)]
 public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
 {
     private ClientDriver[] _drivers = [];
@@ -71,6 +72,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Invalid_input_fails_without_a_cluster()
     {
         string[] invalid =
@@ -99,6 +101,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Write_takes_effect_once_if_its_response_is_dropped()
     {
         // A client leaves the proxy if the member is ever unavailable, for example because its disk is slow.
@@ -260,6 +263,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Lock_passes_from_one_language_to_the_next()
     {
         await using var cluster = await StartAndConnectAsync();

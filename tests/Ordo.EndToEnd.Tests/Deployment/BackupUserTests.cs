@@ -2,6 +2,7 @@ using System.Net;
 
 namespace Ordo.EndToEnd.Tests.Deployment;
 
+[Part(TestPart.Variants)]
 public sealed class BackupUserTests
 {
     private const string AdminToken = "the-token-of-the-first-admin";

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests.Deployment;
 
 [Kind(TestKind.Deterministic)]
+[Part(TestPart.Variants)]
 public sealed class ConfigureCommandTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -31,6 +32,7 @@ public sealed class ConfigureCommandTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Second_run_renews_the_keys_and_keeps_the_CA_the_token_and_the_settings()
     {
         (await ConfigureAsync("10.0.0.1 10.0.0.2")).AssertSuccess();

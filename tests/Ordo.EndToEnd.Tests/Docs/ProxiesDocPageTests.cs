@@ -5,6 +5,7 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// <summary>
 /// Runs the proxy configurations from the page <c>docs/guides/proxies.md</c>, changing only addresses and file names.
 /// </summary>
+[Part(TestPart.ThirdParty)]
 public sealed class ProxiesDocPageTests
 {
     [Theory]

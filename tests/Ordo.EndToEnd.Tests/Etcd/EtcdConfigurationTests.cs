@@ -1,6 +1,7 @@
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests valid and invalid configurations of the etcd log backend.</summary>
+[Part(TestPart.Variants)]
 public sealed class EtcdConfigurationTests
 {
     private const string SequenceName = "once";
@@ -45,6 +46,7 @@ public sealed class EtcdConfigurationTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Authenticates_to_etcd_with_a_certificate_and_a_user()
     {
         await using var etcd = await EtcdTestCluster.StartAsync(isSecure: true);

@@ -5,11 +5,13 @@ using System.Text.Json;
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests what a member reports while etcd has a NOSPACE alarm or is unreachable.</summary>
+[Part(TestPart.Variants)]
 public sealed class EtcdHealthTests
 {
     private const string SequenceName = "once";
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Idle_member_is_not_ready_while_etcd_is_down()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -93,7 +95,6 @@ public sealed class EtcdHealthTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     [Kind(TestKind.Exclusive)]
     public async Task Member_catches_up_on_a_log_that_is_larger_than_its_heap()
     {

@@ -4,11 +4,13 @@ using System.Net.Sockets;
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests the initialization of a cluster on etcd.</summary>
+[Part(TestPart.Variants)]
 public sealed class EtcdInitTests
 {
     private const string SequenceName = "once";
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Up_initializes_on_etcd_and_resumes_after_a_restart()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -43,7 +45,6 @@ public sealed class EtcdInitTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Member_processes_of_up_do_not_ask_for_an_init()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -59,7 +60,6 @@ public sealed class EtcdInitTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Advice_after_a_prefix_collision_starts_the_cluster()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

@@ -3,12 +3,14 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests that a rollback of etcd or of a data directory is detected, and the recovery from it.</summary>
+[Part(TestPart.Variants)]
 public sealed class EtcdRecoveryTests
 {
     private const string SequenceName = "once";
     private const string AdminToken = "the-token-of-the-first-admin";
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Etcd_rollback_is_detected_before_an_ID_is_reissued()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -108,7 +110,6 @@ public sealed class EtcdRecoveryTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Recovery_retains_idempotency_keys_when_cluster_time_lags_the_wall_clock()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -165,7 +166,6 @@ public sealed class EtcdRecoveryTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Recovery_from_a_killed_member_has_its_periodic_snapshot()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

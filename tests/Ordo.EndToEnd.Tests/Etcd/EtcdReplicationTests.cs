@@ -79,6 +79,7 @@ public sealed class EtcdReplicationTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Member_reads_the_log_when_its_watch_revision_is_compacted()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

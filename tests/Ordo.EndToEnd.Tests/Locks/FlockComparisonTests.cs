@@ -2,6 +2,7 @@ namespace Ordo.EndToEnd.Tests.Locks;
 
 /// <summary>Runs the same bash scripts with <c>flock</c> and with <c>ordo lock</c>, and compares the output.</summary>
 /// <remarks>In each script, <c>"$@"</c> is either <c>flock FILE</c> or <c>ordo lock NAME --</c>.</remarks>
+[Part(TestPart.Variants)]
 public sealed class FlockComparisonTests(SharedMember shared)
 {
     // `serve` answers one request. `probe` prints "alive" if that process still runs, and "stopped" otherwise.

@@ -4,9 +4,11 @@ using static Ordo.EndToEnd.Tests.Locks.LockCli;
 namespace Ordo.EndToEnd.Tests.Locks;
 
 /// <summary>Tests how <c>ordo lock</c> starts, signals and stops its command.</summary>
+[Part(TestPart.Variants)]
 public sealed class LockCommandTests(SharedMember shared)
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Command_gets_the_standard_streams_and_the_fence_and_determines_the_exit_code()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
@@ -289,6 +291,7 @@ public sealed class LockCommandTests(SharedMember shared)
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Fenced_writes_are_rejected_after_the_holder_was_suspended_beyond_its_TTL()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);

@@ -4,10 +4,10 @@ using static Ordo.EndToEnd.Tests.Locks.LockCli;
 namespace Ordo.EndToEnd.Tests.Locks;
 
 /// <summary>Tests what happens to locks when members crash, a backup is restored, or etcd is unavailable.</summary>
+[Part(TestPart.Variants)]
 public sealed class LockRecoveryTests
 {
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Lock_survives_a_leader_kill_and_a_restart_of_all_members()
     {
         // The CLI uses no client session, so an unplanned election can leave the outcome of a write unknown.
@@ -33,7 +33,6 @@ public sealed class LockRecoveryTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Restore_ends_leases_and_grants_their_locks_after_the_TTL_with_higher_tokens()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);

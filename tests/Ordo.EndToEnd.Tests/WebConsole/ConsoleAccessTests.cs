@@ -6,9 +6,11 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.EndToEnd.Tests.WebConsole;
 
 /// <summary>Tests signing in, the view of users, keyboard use and a proxy's sub-path.</summary>
+[Part(TestPart.Variants)]
 public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(chromium)
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task A_token_is_sent_in_clear_text_only_with_consent()
     {
         await using var admin = await OpenAsync("users");
@@ -136,7 +138,6 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Editing_does_not_bring_back_a_user_who_was_deleted_meanwhile()
     {
         await using var console = await OpenAsync("users");
@@ -151,7 +152,6 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task New_token_is_shown_even_if_the_response_is_lost()
     {
         await using var console = await OpenAsync("users");
@@ -166,7 +166,6 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Keyboard_alone_can_delete_a_node_but_only_with_its_name()
     {
         await CallAsync("PUT nodes/app");
@@ -200,7 +199,6 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Console_works_below_a_path_of_a_proxy_that_adds_the_token()
     {
         Prerequisite.Require(File.Exists("/usr/sbin/haproxy"), "the package haproxy");

@@ -7,6 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.EndToEnd.Tests.WebConsole;
 
 /// <summary>Tests the console's views of sequences, registers, topics, locks and the tree.</summary>
+[Part(TestPart.Variants)]
 public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chromium)
 {
     private const string Html = "<img src=x onerror=alert(1)>";
@@ -80,7 +81,6 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Series_can_be_previewed_filtered_and_exported_for_Excel()
     {
         await CallAsync("PUT sequences/receipts", """{"format":"{series}-{yy}Q{q}-{id}","period":"quarter"}""");
@@ -115,6 +115,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Register_can_be_paged_searched_voided_exported_and_checked()
     {
         await CallAsync("POST sequences/plain/next");
@@ -277,7 +278,6 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Paused_messages_stay_visible_after_retention_has_trimmed_them()
     {
         await CallAsync("PUT topics/orders?maxMessages=2");
@@ -299,7 +299,6 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Publishing_again_after_a_lost_response_does_not_duplicate_the_message()
     {
         await using var console = await OpenAsync("topics");
@@ -339,7 +338,6 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Reservation_of_a_lock_can_be_deleted()
     {
         await Cluster.RunOrdoAndGetOutputAsync("lock", "job", "--hold-at-least", "1h", "--", "true");

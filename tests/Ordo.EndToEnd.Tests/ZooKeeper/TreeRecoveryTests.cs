@@ -98,6 +98,7 @@ public sealed class TreeRecoveryTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Etcd_backend_replicates_the_tree_fires_watches_and_removes_expired_nodes()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

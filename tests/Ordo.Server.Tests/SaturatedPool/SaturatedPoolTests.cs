@@ -9,8 +9,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Tests.SaturatedPool;
 
 /// <summary>Runs a member with TLS in this process, and a client in a process whose thread pool is blocked.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class SaturatedPoolTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
@@ -47,6 +47,7 @@ public sealed class SaturatedPoolTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public Task Loss_is_reported_with_an_embedded_member() =>
         RunAsync(nameof(SaturatedPoolScenarios.LoseEmbeddedLocks));
 

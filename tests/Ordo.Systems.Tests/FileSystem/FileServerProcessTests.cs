@@ -5,8 +5,8 @@ using Ordo.Systems.FileSystem;
 namespace Ordo.Systems.Tests.FileSystem;
 
 /// <summary>Tests real file server processes against a client that shares no code with the server.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class FileServerProcessTests : IAsyncDisposable
 {
     private const string NewLeaderLinePrefix = "FOLLOWER: New leader is ";
@@ -27,6 +27,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         );
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Every_server_returns_the_published_responses_to_the_published_script()
     {
         await StartServersAndWaitUntilReadyAsync(0, 1, 2);
@@ -61,6 +62,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Cluster_survives_a_killed_leader_which_catches_up_after_its_restart()
     {
         await StartServersAndWaitUntilReadyAsync(0, 1, 2);
@@ -169,7 +171,6 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Server_that_missed_a_new_bootstrap_keeps_a_restorable_history()
     {
         await StartServersAndWaitUntilReadyAsync(0, 1, 2);
@@ -197,7 +198,6 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task History_of_30_megabytes_is_imported_and_replayed_atomically()
     {
         var text = new string('€', 500);

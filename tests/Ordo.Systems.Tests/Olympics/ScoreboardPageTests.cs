@@ -5,8 +5,8 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.Systems.Tests.Olympics;
 
 /// <summary>Tests the web pages of <c>ordo systems olympics up</c> in Chromium.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpCommandFixture olympics)
     : IClassFixture<ChromiumFixture>,
         IClassFixture<OlympicsUpCommandFixture>
@@ -30,6 +30,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Updates_from_the_score_entry_page_appear_on_the_scoreboard()
     {
         var (board, _) = await OpenPageAsync("");

@@ -10,6 +10,7 @@ public sealed class ServerFailureTests(ServerFailureTests.ReplicatedFixture olym
     : IClassFixture<ServerFailureTests.ReplicatedFixture>
 {
     [Theory]
+    [Part(TestPart.Variants)]
     [InlineData("dispatcher")]
     [InlineData("frontend 0")]
     [InlineData("frontend 1")]

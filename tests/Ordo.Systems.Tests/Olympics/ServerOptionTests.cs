@@ -4,8 +4,8 @@ using Ordo.CommandLine;
 namespace Ordo.Systems.Tests.Olympics;
 
 /// <summary>Tests the document's ways to start the servers.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class ServerOptionTests
 {
     private const string LeaderLine = "I am the leader";

@@ -5,8 +5,8 @@ using static Ordo.Systems.Tests.PrimarySequencer.PrimaryBackupClusterHarness;
 namespace Ordo.Systems.Tests.PrimarySequencer;
 
 /// <summary>Kills, pauses and reconfigures real processes.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class PrimaryBackupFailureTests : IAsyncDisposable
 {
     private const int IdsPerPhase = 50;
@@ -17,6 +17,7 @@ public sealed class PrimaryBackupFailureTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData(1, 2, 3)]
     [InlineData(3, 1, 2)]
     public async Task Any_server_can_be_killed_under_load_and_restarted(
