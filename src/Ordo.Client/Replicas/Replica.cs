@@ -254,6 +254,12 @@ internal sealed partial class Replica<TState>(
             // The replica may not have created the topic yet. Publishing would create it with the wrong retention.
             throw CreateNotJoinedException();
         }
+
+        if (_lastTopicFailure is OrdoRejectedException rejection)
+        {
+            // The replica could publish the command, but could not read it back to apply it.
+            throw new OrdoRejectedException(rejection.ErrorCode, rejection.Message);
+        }
     }
 
     /// <summary>
