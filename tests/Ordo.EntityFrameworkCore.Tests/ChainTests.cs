@@ -62,6 +62,21 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
     }
 
     [Fact]
+    public async Task Gap_in_a_chain_is_logged_but_a_late_document_of_the_previous_year_is_not()
+    {
+        var application = CreateChained();
+        await SaveAllAsync(application, new Invoice(), new Invoice());
+        await application.SaveAsync(new Invoice { IssuedOn = NextYear });
+        var late = await application.SaveAsync(new Invoice());
+
+        await Sequence.NextNumberAsync(late.IssuedOn, "another application");
+        await application.SaveAsync(new Invoice());
+
+        var warning = Assert.Single(Warnings, line => line.StartsWith("The chain", StringComparison.Ordinal));
+        Assert.Contains("from 2026-3 to 2026-5", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_series_has_one_chain_through_all_years()
     {
         await CreateBranchesAsync();

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Logging;
 using Npgsql;
+using Ordo.Server.Tests.Runtime;
 using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -12,9 +14,13 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
     private readonly List<IAsyncDisposable> _applications = [];
+    private readonly RecordingLogger _log = new();
 
     /// <summary>The clock of the applications.</summary>
     protected TestClock Clock { get; } = new();
+
+    /// <summary>The warnings and errors that the applications have logged.</summary>
+    protected IReadOnlyList<string> Warnings => _log.GetMessages(LogLevel.Warning);
 
     protected OrdoTestMember Member { get; private set; } = null!;
 
@@ -51,6 +57,7 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
         await Member.DisposeAsync();
         NpgsqlConnection.ClearAllPools();
         _folder.Dispose();
+        _log.Dispose();
         GC.SuppressFinalize(this);
     }
 
@@ -112,6 +119,7 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
         where TContext : DbContext
     {
         services.AddSingleton(client ?? Member.Client).AddSingleton<TimeProvider>(Clock);
+        services.AddSingleton<ILoggerFactory>(_log);
         services.AddOrdoNumbering<TContext>(numbering =>
         {
             numbering.MaxWait = Eventually.DefaultTimeout;

@@ -167,8 +167,14 @@ internal sealed partial class NumberingRound(
         {
             var previous = _previousBySeries.GetValueOrDefault(record.Series ?? "")
                 ?? await store.FindLastAsync(batch.Sequence, record.Series, cancellationToken).ConfigureAwait(false);
-            var periodStart = Period.Containing(record.Date!.Value, register).First;
-            if (previous?.Current is { } last && last.Date >= periodStart && record.Id > last.Id + 1)
+
+            // The IDs of different periods cannot be compared. Only a reconciliation finds every gap.
+            var period = Period.Containing(record.Date!.Value, register);
+            if (
+                previous?.Current is { Date: { } lastDate } last
+                && Period.Containing(lastDate, register) == period
+                && record.Id > last.Id + 1
+            )
             {
                 LogChainSkips(logger, batch.Sequence, last.Number, record.Number);
             }

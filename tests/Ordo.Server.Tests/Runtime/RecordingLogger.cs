@@ -29,7 +29,7 @@ internal sealed class RecordingLogger : ILoggerFactory, ILogger
             await _entryAddedSignalChannel
                 .Reader.ReadAsync(TestContext.Current.CancellationToken)
                 .AsTask()
-                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout);
+                .WaitAsync(Eventually.DefaultTimeout);
         }
     }
 
