@@ -122,6 +122,7 @@ internal sealed class ClusterDirectory(string path)
             SelectEtcd(settings, etcdServers, isNewCluster: previous.Count == 0);
         }
 
+        var hasNewToken = UpdateAdminToken(settings);
         WriteText(StandbyPath, $"{standby?.Id}");
         foreach (var member in members)
         {
@@ -137,7 +138,7 @@ internal sealed class ClusterDirectory(string path)
         }
 
         // Writing the file removes the operator's comments.
-        if (!members.SequenceEqual(previous) || etcdServers is not null)
+        if (!members.SequenceEqual(previous) || etcdServers is not null || hasNewToken)
         {
             WriteText(SettingsPath, WithMembers(settings, members).ToJsonString(Indented));
         }
@@ -164,6 +165,21 @@ internal sealed class ClusterDirectory(string path)
             },
             ["access"] = new JsonObject { ["adminToken"] = AdminTokenSetting.Conceal(ReadAdminToken()) },
         };
+
+    /// <summary>Follows a replaced token file, because an empty member would still accept the old token.</summary>
+    /// <returns>Whether the setting has changed.</returns>
+    private bool UpdateAdminToken(JsonNode settings)
+    {
+        var token = File.Exists(TokenPath) ? ReadAdminToken() : "";
+        if (token.Length == 0 || settings["access"]?["adminToken"] is not { } current)
+        {
+            return false;
+        }
+
+        var hash = AdminTokenSetting.Conceal(token);
+        settings["access"]!["adminToken"] = hash;
+        return current.ToString() != hash;
+    }
 
     private void SelectEtcd(JsonNode settings, IReadOnlyList<string> servers, bool isNewCluster)
     {

@@ -419,7 +419,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             ClusterMismatchError = new OrdoRejectedException(
                 OrdoErrorCode.ClusterMismatch,
                 $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster {clusterId}, but "
-                    + $"{FormatAddress(other)} is not. List the members of only one cluster."
+                    + $"{FormatAddress(other)} is not. List the members of only one cluster. After a restore, "
+                    + "disable the machines of the old cluster."
             );
         }
 

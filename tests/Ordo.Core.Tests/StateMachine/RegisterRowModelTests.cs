@@ -7,7 +7,7 @@ public sealed class RegisterRowModelTests
 {
     private const string Name = "inv";
     private const string Period = "2026";
-    private const string RestoreReason = "In use, but missing from the backup of 2023-11-14T22:13:20.000Z.";
+    private const string RestoreReason = "Lost in a restore to 2023-11-14T22:13:20.000Z.";
 
     private static readonly DateOnly Date = new(2026, 5, 1);
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 
 namespace Ordo.EndToEnd.Tests.Deployment;
@@ -53,6 +54,20 @@ public sealed class ConfigureCommandTests : IDisposable
             Read("../contexts.json"),
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Second_run_puts_the_hash_of_a_replaced_token_into_the_bundles()
+    {
+        (await ConfigureAsync("10.0.0.1")).AssertSuccess();
+        File.WriteAllText(_folder["prod/admin.token"], "the-token-after-a-leak\n");
+
+        (await ConfigureAsync("")).AssertSuccess();
+
+        var hash = Convert.ToHexStringLower(SHA256.HashData("the-token-after-a-leak"u8));
+        Assert.Contains(hash, Read("member-1/ordo.json"), StringComparison.Ordinal);
+        Assert.Contains(hash, Read("ordo.json"), StringComparison.Ordinal);
     }
 
     [Fact]

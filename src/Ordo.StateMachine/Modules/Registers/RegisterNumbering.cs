@@ -22,8 +22,8 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
     {
         // Without a suspension, nothing shows that a restore has lost the numbers.
         var (kind, reason) = backupTimeMs is { } timeMs
-            ? (RegisterEntryKind.Restored, $"In use, but missing from the backup of {TimestampFormat.Format(timeMs)}.")
-            : (RegisterEntryKind.Skipped, "Reported as in use while the sequence was not suspended.");
+            ? (RegisterEntryKind.Restored, $"Lost in a restore to {TimestampFormat.Format(timeMs)}.")
+            : (RegisterEntryKind.Skipped, "This number or a higher one was reported as already in use.");
         return table.AddRanges(register, numbers, kind, reason, isAdvance: false, context);
     }
 

@@ -356,7 +356,8 @@ internal sealed partial class EtcdConnection : IDisposable
                 _health.Set(
                     EtcdProblem.Unreachable,
                     $"{DisplayName} is unavailable ({reason.TrimEnd('.')}). Check whether a quorum of its servers is "
-                        + "running, and whether etcd:servers is right. With TLS, each address must begin with https://."
+                        + "running, and whether etcd:servers is right. With TLS, each address must begin with https://, "
+                        + "and etcd:ca, etcd:certificate and etcd:key must match what etcd expects."
                 );
             }
         }
