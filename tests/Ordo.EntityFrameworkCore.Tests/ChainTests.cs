@@ -69,7 +69,7 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
         await application.SaveAsync(new Invoice { IssuedOn = NextYear });
         var late = await application.SaveAsync(new Invoice());
 
-        await Sequence.NextNumberAsync(late.IssuedOn, "another application");
+        await Sequence.NextNumberAsync(late.IssuedOn, "another-application");
         await application.SaveAsync(new Invoice());
 
         var warning = Assert.Single(Warnings, line => line.StartsWith("The chain", StringComparison.Ordinal));
