@@ -368,6 +368,7 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
     }
 }
 
+[Tier(TestTier.Integration)]
 public sealed class SqliteChainTests() : ChainTests(database: null);
 
 [Tier(TestTier.Integration)]

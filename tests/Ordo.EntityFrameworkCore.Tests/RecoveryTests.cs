@@ -414,6 +414,7 @@ public abstract class RecoveryTests(IDatabaseFixture? database) : DatabaseTest(d
     }
 }
 
+[Tier(TestTier.Integration)]
 public sealed class SqliteRecoveryTests() : RecoveryTests(database: null);
 
 [Tier(TestTier.Integration)]

@@ -24,6 +24,7 @@ public sealed class HostileTests
 
     /// <summary>OperationCatalogTests checks that the RPCs are exactly the server's operations.</summary>
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData("plain")]
     [InlineData("all-fields")]
     [InlineData("repeat-100")]

@@ -5,6 +5,7 @@ namespace Ordo.FaultInjector.Tests;
 public sealed class LinearizabilityTests
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Checkers_agree_with_an_exhaustive_search()
     {
         const int HistoryCount = 20_000;

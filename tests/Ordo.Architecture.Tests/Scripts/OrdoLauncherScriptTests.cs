@@ -32,7 +32,7 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         exit "${FAKE_CODE:-0}"
         """;
 
-    private readonly ScriptSandbox _sandbox = new("ordo");
+    private readonly ScriptSandbox _sandbox = new("ordo", "eng/dotnet-env");
 
     public OrdoLauncherScriptTests()
     {

@@ -58,6 +58,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [MemberData(nameof(AllKindsAndSizes))]
     public void A_user_who_fills_everything_leaves_space_for_small_and_large_users(string kind, int existingCount)
     {

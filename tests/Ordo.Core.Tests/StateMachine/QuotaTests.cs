@@ -78,6 +78,7 @@ public sealed class QuotaTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [MemberData(nameof(FloodScenarioNames))]
     public void Size_estimate_is_close_to_actual_memory_at_full_quota(string flood)
     {
@@ -120,6 +121,7 @@ public sealed class QuotaTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData(NodeLifetime.Persistent, 8)]
     [InlineData(NodeLifetime.Persistent, 1000)]
     [InlineData(NodeLifetime.Ephemeral, 8)]

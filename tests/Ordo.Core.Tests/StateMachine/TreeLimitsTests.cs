@@ -32,6 +32,7 @@ public sealed class TreeLimitsTests
     public static TheoryData<string> TransactionNames => [.. Transactions.Keys];
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [MemberData(nameof(TransactionNames))]
     public void The_largest_valid_command_fits_in_the_log(string name)
     {

@@ -16,6 +16,7 @@ namespace Ordo.Server.Tests.Access;
 
 /// <summary>Tests signing in with JSON Web Tokens. The subject ada is bound to the cluster admin root.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class JwtTests : IAsyncLifetime
 {
     private const string AdminToken = "token-of-root";

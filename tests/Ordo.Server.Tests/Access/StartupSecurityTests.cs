@@ -75,6 +75,7 @@ public sealed class StartupSecurityTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData("0.0.0.0", "", false, true)]
     [InlineData("0.0.0.0", "", true, false)]
     [InlineData("127.0.0.1", "the-token-of-the-first-admin", false, true)]

@@ -10,6 +10,7 @@ namespace Ordo.Server.Tests.Access;
 
 /// <summary>A member without a quorum may have missed a grant, so it must not deny a request for good.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class UnconfirmedDenialTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(2, opensZooKeeperPorts: true)

@@ -31,6 +31,7 @@ public sealed class UserRevocationTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Isolated_member_that_missed_a_revocation_does_not_serve_the_user()
     {
         await using var cluster = new TestCluster(3);
@@ -74,6 +75,7 @@ public sealed class UserRevocationTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Isolated_member_that_missed_a_grant_does_not_call_the_token_invalid()
     {
         await using var cluster = new TestCluster(3);

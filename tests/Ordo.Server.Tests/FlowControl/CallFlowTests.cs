@@ -14,6 +14,7 @@ namespace Ordo.Server.Tests.FlowControl;
 
 /// <summary>Hostile HTTP and gRPC calls against a member with the smallest pools.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class CallFlowTests : IAsyncLifetime
 {
     private const string HealthWatch = "/grpc.health.v1.Health/Watch";

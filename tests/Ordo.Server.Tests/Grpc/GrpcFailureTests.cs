@@ -10,6 +10,7 @@ namespace Ordo.Server.Tests.Grpc;
 /// reading or cancel.
 /// </summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class GrpcFailureTests
 {
     private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);

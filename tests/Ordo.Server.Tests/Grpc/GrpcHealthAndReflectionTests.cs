@@ -14,6 +14,7 @@ public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Health_watch_reports_serving_only_while_there_is_a_quorum()
     {
         await using var cluster = new TestCluster(2);

@@ -6,6 +6,7 @@ using Ordo.Server.Backends.Etcd;
 namespace Ordo.Server.Tests.Hosting;
 
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class EtcdConnectionTests
 {
     [Fact]

@@ -49,6 +49,7 @@ public sealed class FailoverTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [MemberData(nameof(Kinds))]
     public async Task Call_leaves_a_frozen_member_within_the_stall_timeout(string kind)
     {

@@ -4,6 +4,7 @@ namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests how real members report "unavailable" and "outcome unknown" over HTTP.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class HttpFailureTests
 {
     private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);

@@ -7,6 +7,7 @@ namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests a follower that receives nothing from its peers, and has missed an acknowledged write.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class LaggingMemberTests : IAsyncLifetime
 {
     private const int SessionTimeoutMs = 20_000;

@@ -7,6 +7,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests the timeouts of locks, with a client and a member that share one clock.</summary>
+[Tier(TestTier.Integration)]
 public sealed class LockTimingTests : IAsyncLifetime
 {
     private static readonly LockOptions LongTtl = new() { Ttl = TimeSpan.FromHours(1) };
@@ -96,8 +97,8 @@ public sealed class LockTimingTests : IAsyncLifetime
 
     /// <summary>A member allows 1,000 concurrent calls on a connection, and one poll lasts 5 seconds.</summary>
     [Theory]
+    [Part(TestPart.Variants)]
     [MemberData(nameof(Clients))]
-    [Tier(TestTier.Integration)]
     public async Task More_waiters_than_concurrent_calls_are_all_served_after_their_first_polls_have_ended(
         Transport transport,
         bool useSessions

@@ -5,6 +5,7 @@ namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests a client that gets its token from a callback. Only the client's clock advances.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class TokenProviderTests : IAsyncLifetime
 {
     private const string AdminToken = "the-token-of-the-first-admin";

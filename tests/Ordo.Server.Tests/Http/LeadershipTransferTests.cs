@@ -7,6 +7,7 @@ namespace Ordo.Server.Tests.Http;
 
 /// <summary>Tests leadership transfers that an operator requests.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string TransferLeaderUrlPath = "/v1/cluster/transfer-leader";

@@ -7,6 +7,7 @@ namespace Ordo.Server.Tests.Metrics;
 
 /// <summary>One trace covers a request from the client to the member.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class DistributedTracingTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(3)

@@ -18,6 +18,7 @@ public sealed class BackupTests
 
     /// <remarks>Damage to the padding of a tar archive, or to some fields of its headers, has no effect.</remarks>
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData(false)]
     [InlineData(true)]
     public void Truncated_or_corrupt_archive_is_rejected_unless_its_content_is_intact(bool isPipe)

@@ -10,6 +10,7 @@ using Ordo.Storage;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>The host completes every pending request, regardless of why the member stops.</summary>
+[Tier(TestTier.Integration)]
 public sealed class MemberHostTests : IDisposable
 {
     private static readonly TimeSpan LongRequestDeadline = TimeSpan.FromHours(1);

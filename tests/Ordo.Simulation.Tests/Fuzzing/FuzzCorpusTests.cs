@@ -21,6 +21,7 @@ public sealed class FuzzCorpusTests
     }
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [MemberData(nameof(TargetNames))]
     public void No_input_of_the_corpus_fails(string name)
     {

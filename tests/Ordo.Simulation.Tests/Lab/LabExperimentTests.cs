@@ -27,6 +27,7 @@ public sealed class LabExperimentTests
     private static readonly string[] ClusterFaultNames = ["storm", "calm", "heal"];
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Interactive_run_and_replay_of_its_faults_reach_the_same_state()
     {
         var interactive = new LabExperiment(7, MemberCount, new ManualFault(MillisecondsToInstant(5_000), "power-1"));

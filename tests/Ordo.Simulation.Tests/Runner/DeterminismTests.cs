@@ -34,6 +34,7 @@ public sealed class DeterminismTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Tracing_does_not_change_the_run()
     {
         using var trace = new HashingWriter();

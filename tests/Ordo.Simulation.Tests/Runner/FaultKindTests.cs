@@ -5,6 +5,7 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class FaultKindTests
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Reports_uncovered_fault_kinds_and_counters_after_100_seeds()
     {
         var totals = new RunTotals();

@@ -2,6 +2,7 @@ using Ordo.Server.Backends.Etcd.Tests;
 
 namespace Ordo.Simulation.Tests.Runner;
 
+[Tier(TestTier.Integration)]
 public sealed class HistoryFaultTests
 {
     private const int MaxInjections = 20;

@@ -115,6 +115,7 @@ public sealed class WorkloadTests
     /// snapshot after about half of the commands, and restore more backups than a full simulation does.
     /// </summary>
     [Fact]
+    [Tier(TestTier.Integration)]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
         foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseCount(usual: 1, exhaustive: 100)))

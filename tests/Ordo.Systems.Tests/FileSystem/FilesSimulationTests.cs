@@ -6,6 +6,7 @@ using Ordo.Systems.Tests.Shared;
 namespace Ordo.Systems.Tests.FileSystem;
 
 /// <summary>Runs the simulator on the real server, and on servers with injected bugs.</summary>
+[Tier(TestTier.Integration)]
 public sealed class FilesSimulationTests
 {
     private const int MaxSeedsToFindBug = 200;

@@ -1,6 +1,7 @@
 namespace Ordo.Systems.Tests.Olympics;
 
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class DemoTests
 {
     [Fact]

@@ -44,6 +44,7 @@ public sealed class FileScoreStoreTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task A_power_failure_at_any_point_loses_no_acknowledged_update()
     {
         foreach (var seed in TestSeed.GetSeeds(0, 200))

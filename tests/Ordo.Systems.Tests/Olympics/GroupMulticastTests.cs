@@ -8,6 +8,7 @@ namespace Ordo.Systems.Tests.Olympics;
 /// Simulates multicast between front ends. Messages have random delays, and a front end may learn late that another one
 /// has joined or crashed.
 /// </summary>
+[Tier(TestTier.Integration)]
 public sealed class GroupMulticastTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Ordo.Systems.Tests.Shared;
 namespace Ordo.Systems.Tests.PrimarySequencer;
 
 /// <summary>Runs both protocols in the simulator, and shows that each checker catches an injected bug.</summary>
+[Tier(TestTier.Integration)]
 public sealed class PrimaryBackupSimulationTests
 {
     private const int SeedCount = 100;

@@ -4,6 +4,7 @@ using static Ordo.Storage.Tests.SnapshotTestHelpers;
 namespace Ordo.Storage.Tests;
 
 /// <summary>Interrupts saving and receiving at every disk operation, restarts, and tries again.</summary>
+[Tier(TestTier.Integration)]
 public sealed class SnapshotDiskFaultTests
 {
     public enum Fault

@@ -15,6 +15,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 
 /// <summary>Tests that a client of the tree costs nothing before it is authorized, and harms no other user.</summary>
 /// <remarks>The user "app" may write /app, "reader" may read it, and "guest" has no permission in the tree.</remarks>
+[Tier(TestTier.Integration)]
 public sealed class HostileClientTests : IAsyncLifetime
 {
     private ZooKeeperMember _member = null!;

@@ -8,6 +8,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Wire;
 
 /// <summary>Tests the order of requests and the survival of sessions in a cluster of three members.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class ClusterTests : IAsyncLifetime
 {
     private static readonly int[] MemberIds = [1, 2, 3];

@@ -9,6 +9,7 @@ namespace Ordo.Systems.Tests.Labs.Chord;
 public sealed class SimulationTests
 {
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Keys_survive_random_faults()
     {
         var count = TestRun.ChooseCount(usual: 20, exhaustive: 200);

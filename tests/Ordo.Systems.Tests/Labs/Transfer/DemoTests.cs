@@ -1,6 +1,7 @@
 namespace Ordo.Systems.Tests.Labs.Transfer;
 
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class DemoTests
 {
     [Fact]
