@@ -7,6 +7,7 @@ using Ordo.EntityFrameworkCore.TestApp;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that pending documents get their numbers once an operator has fixed the cluster.</summary>
+[Part(TestPart.Variants)]
 public sealed class EntityFrameworkOperationsTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -49,7 +50,6 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Missing_permission_and_full_quota_are_retried()
     {
         var (adminToken, token) = (OrdoToken.Generate(), OrdoToken.Generate());

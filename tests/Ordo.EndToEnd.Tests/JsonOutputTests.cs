@@ -85,7 +85,6 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Errors_equal_the_HTTP_response()
     {
         await RunAsync("next plain");

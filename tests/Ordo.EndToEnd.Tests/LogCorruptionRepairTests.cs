@@ -4,6 +4,7 @@ namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that a member repairs a corrupt log without operator action.</summary>
 [Kind(TestKind.Exclusive)]
+[Part(TestPart.Variants)]
 public sealed class LogCorruptionRepairTests
 {
     private const string FirstWalSegmentFileName = "wal-0000000000000001.log";
@@ -31,7 +32,6 @@ public sealed class LogCorruptionRepairTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Corruption_in_a_running_member_is_repaired_without_quarantine()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);

@@ -7,6 +7,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>
 /// Tests that quotas follow the heap. The small heap is what .NET allows in a container with 512 MiB of memory.
 /// </summary>
+[Part(TestPart.Variants)]
 public sealed class MemoryLimitTests
 {
     [Fact]

@@ -58,7 +58,6 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Register_commands_say_what_to_do_next()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

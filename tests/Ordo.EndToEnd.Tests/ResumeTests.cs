@@ -121,7 +121,6 @@ public sealed class ResumeTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -3,6 +3,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Ordo.EndToEnd.Tests.Clients;
 
+[Part(TestPart.ThirdParty)]
 public sealed class DjangoSampleTests(ClientPackages packages) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

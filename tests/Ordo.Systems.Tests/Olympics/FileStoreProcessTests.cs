@@ -3,8 +3,8 @@ using Ordo.Systems.Olympics.Api;
 namespace Ordo.Systems.Tests.Olympics;
 
 /// <summary>Tests real server processes in the document's design, which is the default.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class FileStoreProcessTests(OlympicsClusterFixture olympics) : IClassFixture<OlympicsClusterFixture>
 {
     [Theory]

@@ -1,8 +1,8 @@
 namespace Ordo.Systems.Tests.Olympics;
 
 /// <summary>Tests elections and their options with real processes.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class RingElectionProcessTests
 {
     [Fact]

@@ -4,13 +4,12 @@ using Ordo.Systems.Olympics.Clients;
 namespace Ordo.Systems.Tests.Olympics;
 
 /// <summary>Tests that <c>--replicated</c> recovers from server failures without losing acknowledged updates.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class ServerFailureTests(ServerFailureTests.ReplicatedFixture olympics)
     : IClassFixture<ServerFailureTests.ReplicatedFixture>
 {
     [Theory]
-    [Part(TestPart.Variants)]
     [InlineData("dispatcher")]
     [InlineData("frontend 0")]
     [InlineData("frontend 1")]
@@ -51,7 +50,6 @@ public sealed class ServerFailureTests(ServerFailureTests.ReplicatedFixture olym
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public Task Twenty_random_crashes_lose_no_acknowledged_medal()
     {
         var random = new Random(TestSeed.Get());

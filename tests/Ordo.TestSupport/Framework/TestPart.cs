@@ -6,7 +6,7 @@ public enum TestPart
     /// <summary>The tests of the lower tiers with a fresh seed and more rounds, and long simulations.</summary>
     Seeds,
 
-    /// <summary>Further real-process scenarios for features that have one in the integration tier.</summary>
+    /// <summary>The scenarios with real processes for which the integration tier has no time.</summary>
     Variants,
 
     /// <summary>Other projects' programs and test suites.</summary>

@@ -7,8 +7,8 @@ public enum TestTier
     Default,
 
     /// <summary>
-    /// <c>./test --integration</c>: what CI runs. It adds at least one scenario with real processes for every feature,
-    /// for both log backends, and for the console in a browser.
+    /// <c>./test --integration</c>: what CI runs. It adds slower tests, and scenarios with real processes for the main
+    /// features, for both log backends, and for the console in a browser.
     /// </summary>
     Integration,
 

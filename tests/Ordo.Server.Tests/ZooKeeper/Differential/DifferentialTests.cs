@@ -5,8 +5,8 @@ using static Ordo.TestKit.ZooKeeper.ZkRequest;
 namespace Ordo.Server.Tests.ZooKeeper.Differential;
 
 /// <summary>Sends the same random requests to Apache ZooKeeper and to Ordo, and compares the outcomes.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.ThirdParty)]
 public sealed class DifferentialTests
 {
     private const int StepsPerSeed = 500;
