@@ -267,6 +267,7 @@ public abstract class FinalDocumentTests(IDatabaseFixture? database) : DatabaseT
         await AssertStatusAsync(await App.SaveAsync(new Invoice { Branch = "BER" }), NumberState.Rejected, "series");
 }
 
+[Tier(TestTier.Integration)]
 public sealed class SqliteFinalDocumentTests() : FinalDocumentTests(database: null);
 
 [Tier(TestTier.Integration)]

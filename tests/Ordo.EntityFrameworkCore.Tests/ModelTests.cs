@@ -343,6 +343,7 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
     private sealed class Refund : Receipt;
 }
 
+[Tier(TestTier.Integration)]
 public sealed class SqliteModelTests() : ModelTests(database: null);
 
 [Tier(TestTier.Integration)]

@@ -9,6 +9,7 @@ using static Ordo.Server.Tests.Http.LockRequests;
 namespace Ordo.Server.Tests.Access;
 
 /// <summary>The metrics, the log and the cluster status show what is filling up, and who uses it.</summary>
+[Tier(TestTier.Integration)]
 public sealed class QuotaWarningTests : IAsyncLifetime
 {
     private readonly RecordingLogger _log = new();
@@ -158,7 +159,6 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task The_metrics_have_only_the_fullest_quotas_of_users_however_often_they_change()
     {
         const int usersPerRound = MemberMetrics.MaxUserQuotaSeries;
@@ -187,7 +187,6 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task The_sequence_with_the_most_series_is_reported()
     {
         await _api.PutAsync("/v1/sequences/receipts", """{"format":"{series}-{id}"}""", _admin);

@@ -11,6 +11,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>Tests randomly corrupted request bodies and HTTP requests.</summary>
+[Tier(TestTier.Integration)]
 public sealed class HttpFuzzTests
 {
     private static readonly int BodyIterations = TestRun.ChooseCount(usual: 2_000, exhaustive: 20_000);

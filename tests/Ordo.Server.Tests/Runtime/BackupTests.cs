@@ -11,6 +11,7 @@ using Ordo.Storage;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>An incomplete or corrupt backup is rejected, and restoring a valid one creates a new cluster.</summary>
+[Tier(TestTier.Integration)]
 public sealed class BackupTests
 {
     private static readonly Guid ClusterId = new("11111111-2222-3333-4444-555555555555");
@@ -18,7 +19,6 @@ public sealed class BackupTests
 
     /// <remarks>Damage to the padding of a tar archive, or to some fields of its headers, has no effect.</remarks>
     [Theory]
-    [Tier(TestTier.Integration)]
     [InlineData(false)]
     [InlineData(true)]
     public void Truncated_or_corrupt_archive_is_rejected_unless_its_content_is_intact(bool isPipe)

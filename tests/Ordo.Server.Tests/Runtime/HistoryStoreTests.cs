@@ -97,6 +97,7 @@ public abstract class HistoryStoreTests : IDisposable
         );
 
     [Theory]
+    [Tier(TestTier.Integration)]
     [InlineData(1UL)]
     [InlineData(2UL)]
     public void Random_operations_match_the_model(ulong seed)
@@ -143,6 +144,7 @@ public abstract class HistoryStoreTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Messages_of_any_size_match_the_model()
     {
         const HistoryTable Table = HistoryTable.Messages;

@@ -4,6 +4,7 @@ using Ordo.Simulation;
 namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>Runs the etcd backend with the same simulated clients and checkers as the Raft backend.</summary>
+[Tier(TestTier.Integration)]
 public sealed class EtcdSimulationTests
 {
     private static readonly FaultTheme EtcdFaultTheme = new(
@@ -43,7 +44,6 @@ public sealed class EtcdSimulationTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public void Invariants_hold_while_members_are_replaced_and_receive_snapshots()
     {
         const ulong seed = 3;
@@ -58,7 +58,6 @@ public sealed class EtcdSimulationTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public void Invariants_hold_under_member_and_etcd_faults()
     {
         var firstSeed = (ulong)TestSeed.Get();

@@ -4,6 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Simulation.Tests.Runner;
 
 /// <summary>Tests that a run depends only on its seed and the code.</summary>
+[Tier(TestTier.Integration)]
 public sealed class DeterminismTests
 {
     public static TheoryData<ulong> Seeds =>
@@ -34,7 +35,6 @@ public sealed class DeterminismTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public void Tracing_does_not_change_the_run()
     {
         using var trace = new HashingWriter();

@@ -9,6 +9,7 @@ namespace Ordo.Simulation.Tests.Runner;
 /// Creates rare situations that look like failures, but that the checkers must accept. Each test scripts its faults,
 /// because the faults of a seed change whenever the code does.
 /// </summary>
+[Tier(TestTier.Integration)]
 public sealed class ScriptedSituationTests
 {
     private static readonly SimulationProfile ThreeMembers = LabExperiment.CreateProfile(memberCount: 3);
@@ -58,7 +59,7 @@ public sealed class ScriptedSituationTests
         Assert.Equal(0, world.Counters.SnapshotsInstalled);
         Assert.Throws<InvariantViolationException>(CheckClientsAreServed);
 
-        world.WaitWhileSnapshotTransferBlocksQuorum();
+        world.WaitWhileCatchUpBlocksQuorum();
 
         Assert.NotEqual(0, world.Counters.SnapshotsInstalled);
         Assert.True(hung.IsDiskHung);

@@ -8,6 +8,7 @@ namespace Ordo.Simulation.Tests.Runner;
 /// Publishes messages that each occupy a link for longer than the election timeout, as 1 MB does at 10 Mbit/s. Both the
 /// size and the bandwidth are a tenth of that.
 /// </summary>
+[Tier(TestTier.Integration)]
 public sealed class SlowLinkTests
 {
     private const int MessageBytes = 100_000;

@@ -8,6 +8,7 @@ namespace Ordo.Systems.Tests.Olympics;
 /// Simulates the multicast with random message delays and crashes. The group's member list, called a view, stays the
 /// same throughout.
 /// </summary>
+[Tier(TestTier.Integration)]
 public sealed class SingleViewMulticastTests
 {
     [Fact]

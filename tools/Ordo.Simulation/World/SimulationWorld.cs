@@ -339,8 +339,7 @@ internal sealed partial class SimulationWorld
         var isTransferring =
             EventQueue.Now - LastSnapshotChunkAt <= LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
         var mayRestartTransfer = isTransferring && Profile.MaxRetainedLogBytes < long.MaxValue;
-        var mayBeSlowerThanClients =
-            !Profile.NetworkProfile.PreservesOrder && (Profile.MaxAppendBytes == 1 || mayRestartTransfer);
+        var mayBeSlowerThanClients = HasSlowCatchUp || (!Profile.NetworkProfile.PreservesOrder && mayRestartTransfer);
         if (MembershipFaults.ActiveFaultCount > 0 && !mayBeSlowerThanClients)
         {
             throw new InvariantViolationException(
@@ -351,6 +350,12 @@ internal sealed partial class SimulationWorld
 
         return MembershipFaults.ActiveFaultCount == 0;
     }
+
+    /// <summary>
+    /// Whether each entry travels in its own message, and the network reorders them. A follower then rejects most of
+    /// them, and catches up by only a few dozen entries per second.
+    /// </summary>
+    private bool HasSlowCatchUp => !Profile.NetworkProfile.PreservesOrder && Profile.MaxAppendBytes == 1;
 
     /// <summary>
     /// Hangs one disk, usually that of the current or next leader, and checks that the remaining quorum keeps serving
@@ -374,7 +379,7 @@ internal sealed partial class SimulationWorld
         }
 
         RunUntil(until);
-        WaitWhileSnapshotTransferBlocksQuorum();
+        WaitWhileCatchUpBlocksQuorum();
         LivenessChecker.CheckProgressDuringFault(
             kind.Name,
             EventQueue.Now - LastCommandResultAt,
@@ -384,20 +389,21 @@ internal sealed partial class SimulationWorld
     }
 
     /// <summary>
-    /// Extends the simulation while clients get no results and a member is still receiving a snapshot.
+    /// Extends the simulation while clients get no results and a member is still receiving a snapshot, or may be
+    /// catching up slowly.
     /// </summary>
     /// <remarks>
     /// A member cannot acknowledge entries until it has the whole snapshot. The transfer can take many seconds if
     /// chunks are small and the network reorders them. The disk that the caller has stalled is not repaired during this
     /// wait. If the transfer stalls or times out, clients still get no results, and the caller's liveness check fails.
     /// </remarks>
-    public void WaitWhileSnapshotTransferBlocksQuorum()
+    public void WaitWhileCatchUpBlocksQuorum()
     {
         var maxStall = LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (
             EventQueue.Now - LastCommandResultAt > maxStall
-            && EventQueue.Now - LastSnapshotChunkAt <= maxStall
+            && (HasSlowCatchUp || EventQueue.Now - LastSnapshotChunkAt <= maxStall)
             && EventQueue.Now < deadline
         )
         {

@@ -8,6 +8,7 @@ using Ordo.Systems.Shared.Core.Arithmetic;
 namespace Ordo.Systems.Tests.Labs.Text;
 
 /// <summary>Tests the gRPC services over a real connection.</summary>
+[Tier(TestTier.Integration)]
 public sealed class GrpcServicesTests : IAsyncLifetime
 {
     private TextServerFixture _server = null!;
@@ -91,7 +92,6 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task IsPrime_streams_10000_responses_in_request_order()
     {
         const int Count = 10_000;
