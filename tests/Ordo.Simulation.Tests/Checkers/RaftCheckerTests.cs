@@ -99,6 +99,15 @@ public sealed class RaftCheckerTests
     }
 
     [Fact]
+    public void Detects_a_leader_that_commits_up_to_an_entry_of_an_earlier_term()
+    {
+        StateMachineSafetyChecker.OnLeaderCommitted(Member1Id, new Term(4), new LogIndex(3), entryTerm: new Term(4));
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            StateMachineSafetyChecker.OnLeaderCommitted(Member1Id, new Term(4), new LogIndex(2), entryTerm: new Term(2))
+        );
+    }
+
+    [Fact]
     public void Detects_a_commit_that_is_not_flushed_on_a_quorum()
     {
         var durability = new DurabilityChecker();

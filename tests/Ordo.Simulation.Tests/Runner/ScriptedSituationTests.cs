@@ -15,28 +15,6 @@ public sealed class ScriptedSituationTests
     private static readonly SimulationProfile ThreeMembers = LabExperiment.CreateProfile(memberCount: 3);
 
     [Fact]
-    public void Replaced_member_that_lags_behind_the_clients_catches_up_when_they_stop()
-    {
-        // Only this combination of settings allows a member to lag for so long.
-        var reordering = ThreeMembers.NetworkProfile with { PreservesOrder = false };
-        var world = StartCluster(ThreeMembers with { MaxAppendBytes = 1, NetworkProfile = reordering });
-        var fault = FaultKind.FromName("disk replaced");
-        fault.Inject(new FaultContext(world, world.CreateNamedRandom("script"), fault));
-        var replaced = Assert.Single(world.Hosts, host => host.HasReplacementDisk);
-        replaced.DiskLatencyFactor = 200;
-
-        Assert.False(world.WaitUntilReplacedMembersAreVoters(), "The member caught up while the clients were active.");
-        var member = replaced.Process!.Member!;
-        Assert.InRange(member.State.Position, 1UL, world.Checkers.ReferenceStatePosition - 1);
-
-        world.StopClients();
-        world.WaitForConvergence();
-
-        Assert.Equal(world.Checkers.ReferenceStatePosition, member.State.Position);
-        Assert.True(member.Configuration[replaced.MemberId.Value]!.IsVoter);
-    }
-
-    [Fact]
     public void Cluster_with_a_hung_disk_serves_again_after_a_slow_snapshot_transfer()
     {
         // Small segments imply small snapshot chunks, so a transfer needs many round trips.

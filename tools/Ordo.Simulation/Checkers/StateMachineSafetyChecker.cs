@@ -50,6 +50,21 @@ internal sealed class StateMachineSafetyChecker
     }
 
     /// <summary>
+    /// Checks that a leader moves its commit index only to an entry of its own term (Raft paper, section 5.4.2).
+    /// Otherwise, a later leader could overwrite the entry. Random faults rarely cause the crashes that this needs.
+    /// </summary>
+    public static void OnLeaderCommitted(MemberId member, Term term, LogIndex index, Term? entryTerm)
+    {
+        if (entryTerm != term)
+        {
+            throw new InvariantViolationException(
+                nameof(StateMachineSafetyChecker),
+                $"M{member} leads term {term} and moved its commit index to entry {index} of term {entryTerm}"
+            );
+        }
+    }
+
+    /// <summary>
     /// Checks that a new leader has all entries that were committed in earlier terms. Comparing terms is enough,
     /// because entries with the same index and term are equal (see <see cref="LogMatchingChecker"/>).
     /// </summary>

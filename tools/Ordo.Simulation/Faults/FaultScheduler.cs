@@ -128,6 +128,10 @@ internal sealed class FaultScheduler(SimulationWorld world)
 
         LatestFaultTargetId = null;
         world.Network.HealAllLinks();
+
+        // Reordering counts as a fault, because TCP prevents it. A follower rejects every append that overtakes an
+        // earlier one, so it may never catch up with busy clients.
+        world.Network.CurrentProfile = world.Profile.NetworkProfile with { PreservesOrder = true };
         foreach (var host in world.Hosts)
         {
             host.ClearFaultsAndStartProcess();

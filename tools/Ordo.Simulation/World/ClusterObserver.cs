@@ -20,6 +20,9 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         public Membership? Membership { get; set; }
 
+        /// <summary>The term and the commit index after the last step, or null if the member was not leading.</summary>
+        public (Term Term, LogIndex CommitIndex)? Leadership { get; set; }
+
         /// <summary>Whether the member is the leader and has applied no entry since its election.</summary>
         public bool IsLeaderAwaitingFirstApply { get; set; }
 
@@ -145,6 +148,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         {
             ObserveRole(process, member, observed);
             ObserveMembership(member, observed);
+            ObserveCommitIndex(process.MemberId, member.Raft, observed);
         }
 
         _checkers.LockCheckers?.FullTtlChecker.OnStep(
@@ -198,6 +202,17 @@ internal sealed class ClusterObserver(SimulationWorld world)
             observed.Membership = member.Raft.Membership;
             _checkers.MembershipChangeChecker.OnMembershipObserved(observed.Membership);
         }
+    }
+
+    /// <remarks>The step of an election is skipped, because the member may begin it as a follower.</remarks>
+    private static void ObserveCommitIndex(MemberId member, RaftMachine raft, ObservedMemberState observed)
+    {
+        if (observed.Leadership is var (term, commitIndex) && raft.Term == term && raft.CommitIndex > commitIndex)
+        {
+            StateMachineSafetyChecker.OnLeaderCommitted(member, term, raft.CommitIndex, raft.TermAt(raft.CommitIndex));
+        }
+
+        observed.Leadership = raft.Role == RaftRole.Leader ? (raft.Term, raft.CommitIndex) : null;
     }
 
     private void ObserveRole(MemberProcess process, Member member, ObservedMemberState observed)

@@ -190,11 +190,8 @@ internal sealed partial class SimulationWorld
         FaultScheduler.HealAll();
         Checkers.ClusterTimeChecker.SetFaultsEndTime(EventQueue.Now + TimeSpan.FromSeconds(2));
         RunUntil(DiskHangStartsAt);
-        if (WaitUntilReplacedMembersAreVoters())
-        {
-            CheckProgressWithHungDisk();
-        }
-
+        WaitUntilReplacedMembersAreVoters();
+        CheckProgressWithHungDisk();
         RunUntilMinOperations();
         StopClients();
         WaitForConvergence();
@@ -321,14 +318,7 @@ internal sealed partial class SimulationWorld
     /// <summary>
     /// Waits until every replaced member has caught up and become a voter. Clients keep sending requests meanwhile.
     /// </summary>
-    /// <remarks>
-    /// If the network reorders messages, a follower rejects most pipelined ones, and may receive data more slowly than
-    /// the clients add it. A timeout is then not an error in two cases. Either each message carries only one entry, or
-    /// the leader's log limit keeps restarting a snapshot transfer. The follower must still catch up after the clients
-    /// have stopped, which <see cref="WaitForConvergence"/> checks.
-    /// </remarks>
-    /// <returns>Whether all members are voters.</returns>
-    public bool WaitUntilReplacedMembersAreVoters()
+    private void WaitUntilReplacedMembersAreVoters()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (MembershipFaults.ActiveFaultCount > 0 && EventQueue.Now < deadline)
@@ -336,26 +326,14 @@ internal sealed partial class SimulationWorld
             RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
-        var isTransferring =
-            EventQueue.Now - LastSnapshotChunkAt <= LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
-        var mayRestartTransfer = isTransferring && Profile.MaxRetainedLogBytes < long.MaxValue;
-        var mayBeSlowerThanClients = HasSlowCatchUp || (!Profile.NetworkProfile.PreservesOrder && mayRestartTransfer);
-        if (MembershipFaults.ActiveFaultCount > 0 && !mayBeSlowerThanClients)
+        if (MembershipFaults.ActiveFaultCount > 0)
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
                 "a replaced member did not become a voter after the faults ended"
             );
         }
-
-        return MembershipFaults.ActiveFaultCount == 0;
     }
-
-    /// <summary>
-    /// Whether each entry travels in its own message, and the network reorders them. A follower then rejects most of
-    /// them, and catches up by only a few dozen entries per second.
-    /// </summary>
-    private bool HasSlowCatchUp => !Profile.NetworkProfile.PreservesOrder && Profile.MaxAppendBytes == 1;
 
     /// <summary>
     /// Hangs one disk, usually that of the current or next leader, and checks that the remaining quorum keeps serving
@@ -388,14 +366,11 @@ internal sealed partial class SimulationWorld
         heal?.Invoke();
     }
 
-    /// <summary>
-    /// Extends the simulation while clients get no results and a member is still receiving a snapshot, or may be
-    /// catching up slowly.
-    /// </summary>
+    /// <summary>Extends the simulation while clients get no results and a member is receiving a snapshot.</summary>
     /// <remarks>
     /// A member cannot acknowledge entries until it has the whole snapshot. The transfer can take many seconds if
-    /// chunks are small and the network reorders them. The disk that the caller has stalled is not repaired during this
-    /// wait. If the transfer stalls or times out, clients still get no results, and the caller's liveness check fails.
+    /// chunks are small. The disk that the caller has stalled is not repaired during this wait. If the transfer stalls
+    /// or times out, clients still get no results, and the caller's liveness check fails.
     /// </remarks>
     public void WaitWhileCatchUpBlocksQuorum()
     {
@@ -403,7 +378,7 @@ internal sealed partial class SimulationWorld
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (
             EventQueue.Now - LastCommandResultAt > maxStall
-            && (HasSlowCatchUp || EventQueue.Now - LastSnapshotChunkAt <= maxStall)
+            && EventQueue.Now - LastSnapshotChunkAt <= maxStall
             && EventQueue.Now < deadline
         )
         {
@@ -429,30 +404,18 @@ internal sealed partial class SimulationWorld
     }
 
     /// <summary>Waits until the clients have stopped and all members are voters with the same state.</summary>
-    /// <remarks>
-    /// If the network reorders messages that each hold one entry, a follower accepts only the first few entries of each
-    /// read from the leader's disk. It then gets more time, for as long as its lag keeps shrinking.
-    /// </remarks>
     public void WaitForConvergence()
     {
-        var isCatchUpSlow = !Profile.NetworkProfile.PreservesOrder && Profile.MaxAppendBytes == 1;
-        long? previousLag;
-        do
+        var deadline = EventQueue.Now + ConvergenceTimeout;
+        while (
+            EventQueue.Now < deadline
+            && !Checkers.LivenessChecker.HasConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes())
+        )
         {
-            previousLag = GetLag();
-            var deadline = EventQueue.Now + ConvergenceTimeout;
-            while (
-                EventQueue.Now < deadline
-                && !Checkers.LivenessChecker.HasConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes())
-            )
-            {
-                RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
-            }
-        } while (isCatchUpSlow && GetLag() < previousLag);
+            RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
+        }
 
         Checkers.LivenessChecker.CheckConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes());
-
-        long? GetLag() => GetAppliedIndexes().Max() - GetAppliedIndexes().Min();
     }
 
     /// <summary>Checks that each member has every retained message that a client has published.</summary>
