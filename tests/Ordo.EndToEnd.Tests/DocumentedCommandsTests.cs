@@ -62,6 +62,7 @@ public sealed partial class DocumentedCommandsTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     public Task Commands_for_contributors_succeed_including_their_benchmark() =>
         Every_documented_command_succeeds_and_prints_the_documented_output("CONTRIBUTING.md");

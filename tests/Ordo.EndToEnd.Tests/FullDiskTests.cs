@@ -4,6 +4,7 @@ using Ordo.Client;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that a full disk makes only the affected member unavailable.</summary>
+[Part(TestPart.Variants)]
 public sealed class FullDiskTests
 {
     private const string SequenceName = "invoices";
@@ -43,7 +44,6 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Startup_reports_a_disk_too_small_for_the_log()
     {
         using var folder = new TemporaryFolder();

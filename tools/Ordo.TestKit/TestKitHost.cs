@@ -21,7 +21,7 @@ public class TestKitHost
     {
         if (!isAvailable)
         {
-            throw new TestKitException($"This command needs {description}. See eng/install-test-deps.");
+            throw new TestKitException($"This command needs {description}. See eng/install-test-deps --all.");
         }
     }
 }

@@ -5,6 +5,7 @@ using static Ordo.TestKit.ZooKeeper.ZkRequest;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Tests the tree across a restart, across backup and restore, and on the etcd backend.</summary>
+[Part(TestPart.Variants)]
 public sealed class TreeRecoveryTests
 {
     private const string Credentials = "alice:secret";
@@ -30,7 +31,6 @@ public sealed class TreeRecoveryTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Restore_keeps_the_tree_and_ends_the_sessions()
     {
         await using var cluster = await StartClusterAsync(members: 1);
@@ -98,7 +98,6 @@ public sealed class TreeRecoveryTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Etcd_backend_replicates_the_tree_fires_watches_and_removes_expired_nodes()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

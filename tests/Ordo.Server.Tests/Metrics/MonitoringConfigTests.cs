@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.Server.Tests.Metrics;
 
 /// <summary>Validates the Prometheus and Grafana files in deploy/ with promtool.</summary>
-[Tier(TestTier.Integration)]
+[Part(TestPart.ThirdParty)]
 public sealed class MonitoringConfigTests : IDisposable
 {
     private const string PromtoolPath = "/usr/bin/promtool";

@@ -1,7 +1,7 @@
 namespace Ordo.Systems.Tests.Olympics;
 
 [Kind(TestKind.RealTime)]
-[Tier(TestTier.Integration)]
+[Part(TestPart.Variants)]
 public sealed class DemoTests
 {
     [Fact]

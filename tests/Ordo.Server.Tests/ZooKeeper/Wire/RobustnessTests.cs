@@ -67,6 +67,7 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Depth_and_length_of_a_path_are_limited()
     {
         List<string> paths = [];

@@ -1,8 +1,8 @@
 namespace Ordo.Systems.Tests.Labs.Chord;
 
 /// <summary>Runs the commands from Chord's README in a shell, in the order in which they appear.</summary>
-[Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
+[Part(TestPart.Variants)]
 public sealed class GuideTests : IDisposable
 {
     private const string GuideMarkdownPath = "systems/Labs/Chord/README.md";

@@ -2,7 +2,7 @@ namespace Ordo.Systems.Tests.Labs.Raft;
 
 /// <summary>Runs the demo, which suspends and kills real server processes.</summary>
 [Kind(TestKind.RealTime)]
-[Tier(TestTier.Integration)]
+[Part(TestPart.Variants)]
 public sealed class DemoTests
 {
     [Fact]
