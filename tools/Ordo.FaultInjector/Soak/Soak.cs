@@ -100,10 +100,9 @@ internal sealed class Soak(FaultRun run)
         var minutes = run.History.Now / 60;
         foreach (var (_, host) in Cluster.Members)
         {
-            var series = host == Cluster.SparedHost ? $"{host} (never killed)" : host.Name;
             foreach (var (panel, value) in await MeasureAsync(host))
             {
-                _points.Add(new ChartPoint(panel, series, minutes, value));
+                _points.Add(new ChartPoint(panel, host.Name, minutes, value));
             }
         }
 
