@@ -36,6 +36,7 @@ internal static class ServerProcess
         // Keep threads for the event loop and network I/O, even while all workers are busy.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
         ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 2), ioThreads);
+        NativeAllocator.ReleaseLargeBuffersWhenFreed();
 
         // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         var failure = await ServeAsync(options, onListening, stop);
