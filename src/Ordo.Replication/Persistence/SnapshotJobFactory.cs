@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
 using Ordo.Storage;
@@ -15,6 +17,7 @@ public sealed class SnapshotJobFactory(
     CancellationToken stop = default
 )
 {
+    private readonly ConcurrentDictionary<MemberId, EntriesToRead> _waitingReads = [];
     private volatile bool _isScrubbing;
 
     /// <summary>Returns the jobs that write snapshots. They must run one at a time and in order.</summary>
@@ -72,9 +75,17 @@ public sealed class SnapshotJobFactory(
             };
         }
 
-        foreach (var entries in effects.EntriesToRead)
+        // A follower needs only its latest read. Outdated ones would pile up in front of it on an unstable link.
+        foreach (var read in effects.EntriesToRead)
         {
-            yield return () => ReadOrReportCorruption(() => ReadEntries(entries));
+            var isReplaced =
+                _waitingReads.TryGetValue(read.To, out var outdated)
+                && _waitingReads.TryUpdate(read.To, read, outdated);
+            if (!isReplaced)
+            {
+                _waitingReads[read.To] = read;
+                yield return () => ReadOrReportCorruption(() => ReadEntries(read.To));
+            }
         }
 
         foreach (var (request, respond) in effects.SnapshotRequestsToServe)
@@ -131,11 +142,14 @@ public sealed class SnapshotJobFactory(
         report(new SnapshotSavedInput(snapshot.Index, Succeeded: true));
     }
 
-    private void ReadEntries(EntriesToRead request)
+    private void ReadEntries(MemberId follower)
     {
-        if (storage.TryReadEntries(request.First, request.Last) is { } entries)
+        if (
+            _waitingReads.TryRemove(follower, out var read)
+            && storage.TryReadEntries(read.First, read.Last) is { } entries
+        )
         {
-            report(new EntriesReadInput(request.To, entries));
+            report(new EntriesReadInput(follower, entries));
         }
     }
 

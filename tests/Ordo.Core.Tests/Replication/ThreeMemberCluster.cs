@@ -143,7 +143,8 @@ internal sealed class ThreeMemberCluster
             !IsolatedMemberIds.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Follower
         );
 
-    public ClusterConfiguration Configuration { get; }
+    /// <summary>The initial configuration that a member gets when it starts.</summary>
+    public ClusterConfiguration Configuration { get; set; }
 
     public void StartMember(MemberId id)
     {
@@ -254,6 +255,8 @@ internal sealed class ThreeMemberCluster
             }
         }
     }
+
+    public MemberStorage GetStorage(MemberId id) => _runningMembers[id].Storage;
 
     public MemoryDisk GetDisk(MemberId id) => _disks[id];
 
