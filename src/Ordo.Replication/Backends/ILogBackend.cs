@@ -26,6 +26,12 @@ public interface ILogBackend
     LogBackendHealth Health { get; }
 
     /// <summary>
+    /// The members that can lead, according to the end of this member's log. The applied configuration can be much
+    /// older. The list is empty if the backend has no leader.
+    /// </summary>
+    IReadOnlyList<MemberId> PossibleLeaders { get; }
+
+    /// <summary>
     /// Whether the cluster's commits currently depend on this member, as they do on a Raft leader with followers. If
     /// so, this member should transfer leadership before it stops.
     /// </summary>

@@ -80,6 +80,8 @@ internal sealed class RaftLogBackend : ILogBackend
         }
     }
 
+    public IReadOnlyList<MemberId> PossibleLeaders => Raft.Membership.Voters;
+
     public bool IsNeededByPeers => IsLeader && !IsOnlyVoter;
 
     public bool ShouldExpireLeases => IsReadyLeader;

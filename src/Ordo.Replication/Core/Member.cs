@@ -658,7 +658,10 @@ public sealed class Member
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
-        if (Configuration.FindMember(from) is not { } entry)
+
+        // A member that awaits repair applies no membership changes. If it leads, it must still find a successor.
+        var entry = Configuration.FindMember(from);
+        if (entry is null && !LogBackend.PossibleLeaders.Contains(from))
         {
             return; // The peer was removed, or the change that adds it has not been applied yet.
         }
@@ -676,7 +679,7 @@ public sealed class Member
         }
 
         _membershipManager.RecordMemberSeen(from, Now);
-        if (entry.IsVoter && !IsAwaitingRepair)
+        if (entry is { IsVoter: true } && !IsAwaitingRepair)
         {
             StopIfOutgrown(status);
             _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
@@ -1040,7 +1043,7 @@ public sealed class Member
     /// <summary>Returns the running voter that is best suited to lead, or none.</summary>
     private MemberId FindSuccessor() =>
         GetRunningPeers(3 * _options.StatusBroadcastInterval)
-            .Where(peer => Configuration.Voters.Contains(peer) && IsPeerIntact(peer))
+            .Where(peer => LogBackend.PossibleLeaders.Contains(peer) && IsPeerIntact(peer))
             .Except(_disconnectedPeers)
             .OrderBy(peer => _peerStatuses[peer].Status.Problem is not null)
             .ThenByDescending(peer => _peerStatuses[peer].Status.AppliedIndex.Value)

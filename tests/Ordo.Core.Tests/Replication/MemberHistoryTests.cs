@@ -49,6 +49,44 @@ public sealed class MemberHistoryTests
         Assert.True(cluster[damaged].IsAwaitingRepair);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Damaged_leader_hands_over_to_a_voter_whose_promotion_it_cannot_apply(bool knowsLearner)
+    {
+        var cluster = StartWithStoredKey(voterCount: 2);
+        var (leader, learner) = (cluster.LeaderId, MemberIds[2]);
+        var damaged = MemberIds.First(id => id != leader);
+        if (!knowsLearner)
+        {
+            // It then resembles a member whose snapshot was saved before the learner joined.
+            cluster.Configuration = cluster.Configuration with
+            {
+                Members = [.. cluster.Configuration.Members.Take(2)],
+            };
+            cluster.KillMemberWithPowerLoss(damaged);
+            cluster.StartMember(damaged);
+        }
+
+        cluster.GetSnapshotReplyDelay = _ => 60_000;
+        cluster.EnqueueInput(damaged, new HistoryDamagedInput("Damaged."));
+        cluster.RunFor(1000);
+        var promotion = new MembershipChange.PromoteLearner(learner.Value);
+        cluster.EnqueueInput(
+            leader,
+            new MembershipChangeInput(new ResultRecordingCallback(), promotion, Principal.System)
+        );
+        cluster.RunUntil(() => cluster[learner].Configuration.Voters.Contains(learner));
+
+        cluster.EnqueueInput(leader, new TransferLeadershipInput(damaged));
+        cluster.RunUntil(() => cluster.LeaderId == damaged);
+        cluster.KillMemberWithPowerLoss(leader);
+        cluster.RunUntil(() => cluster.LeaderId == learner);
+
+        Assert.True(Run(cluster, learner, OldRequest).Result?.IsReplayed);
+        Assert.DoesNotContain(learner, cluster[damaged].Configuration.Voters);
+    }
+
     [Fact]
     public void Idle_peer_saves_a_snapshot_for_a_repair_at_the_same_index()
     {

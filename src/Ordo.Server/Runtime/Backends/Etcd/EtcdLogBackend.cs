@@ -54,6 +54,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     public LogBackendHealth Health =>
         _hasFreeDiskSpace ? _etcdHealth : _etcdHealth with { CommandRejection = Member.DiskFullMessage };
 
+    public IReadOnlyList<MemberId> PossibleLeaders => [];
+
     public bool IsNeededByPeers => false;
 
     /// <remarks>Every member does this, so that expiry does not depend on any single member.</remarks>
