@@ -27,7 +27,7 @@ public interface ILogBackend
 
     /// <summary>
     /// The members that can lead, according to the end of this member's log. The applied configuration can be much
-    /// older. The list is empty if the backend has no leader.
+    /// older. The list is empty for a backend that elects no leader among the members, such as etcd.
     /// </summary>
     IReadOnlyList<MemberId> PossibleLeaders { get; }
 

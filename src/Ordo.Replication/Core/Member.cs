@@ -47,7 +47,7 @@ public sealed class Member
     private readonly LogRetention _logRetention;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
-        Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
+        Comparer<MemberId>.Create((a, b) => (a.Value, a.Generation).CompareTo((b.Value, b.Generation)))
     );
 
     private readonly Dictionary<MemberId, LogIndex> _appliedIndexAtPeerStatus = [];
@@ -663,7 +663,7 @@ public sealed class Member
         var entry = Configuration.FindMember(from);
         if (entry is null && !LogBackend.PossibleLeaders.Contains(from))
         {
-            return; // The peer was removed, or the change that adds it has not been applied yet.
+            return; // The peer was removed, or it is a learner whose addition has not been applied yet.
         }
 
         _peerStatuses[from] = (status, Now);

@@ -78,6 +78,8 @@ public sealed class SnapshotJobFactory(
         // A follower needs only its latest read. Outdated ones would pile up in front of it on an unstable link.
         foreach (var read in effects.EntriesToRead)
         {
+            // Each waiting read has exactly one job, which removes it on another thread. TryUpdate fails if that has
+            // just happened, and the new read then needs a job of its own.
             var isReplaced =
                 _waitingReads.TryGetValue(read.To, out var outdated)
                 && _waitingReads.TryUpdate(read.To, read, outdated);

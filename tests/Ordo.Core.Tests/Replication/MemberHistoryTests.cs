@@ -11,6 +11,14 @@ public sealed class MemberHistoryTests
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
     private static readonly NextIdsCommand OldRequest = new("orders", IdempotencyKey: "old");
 
+    /// <summary>What a damaged member's applied configuration contains under the learner's number.</summary>
+    public enum KnownLearner
+    {
+        None,
+        SameGeneration,
+        OtherGeneration,
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -50,22 +58,27 @@ public sealed class MemberHistoryTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Damaged_leader_hands_over_to_a_voter_whose_promotion_it_cannot_apply(bool knowsLearner)
+    [InlineData(KnownLearner.SameGeneration)]
+    [InlineData(KnownLearner.OtherGeneration)]
+    [InlineData(KnownLearner.None)]
+    public void Damaged_leader_hands_over_to_a_voter_whose_promotion_it_cannot_apply(KnownLearner known)
     {
         var cluster = StartWithStoredKey(voterCount: 2);
         var (leader, learner) = (cluster.LeaderId, MemberIds[2]);
         var damaged = MemberIds.First(id => id != leader);
-        if (!knowsLearner)
+        if (known != KnownLearner.SameGeneration)
         {
-            // It then resembles a member whose snapshot was saved before the learner joined.
+            // It then resembles a member whose snapshot was saved before the learner joined or was replaced.
+            var members = cluster.Configuration.Members;
+            var other = members[2] with { Id = learner with { Generation = 1 } };
+            var status = cluster[leader].GetInfo().PeerStatuses[learner].Status;
             cluster.Configuration = cluster.Configuration with
             {
-                Members = [.. cluster.Configuration.Members.Take(2)],
+                Members = known == KnownLearner.None ? [members[0], members[1]] : [members[0], members[1], other],
             };
             cluster.KillMemberWithPowerLoss(damaged);
             cluster.StartMember(damaged);
+            cluster.EnqueueInput(damaged, new PeerMessageInput(other.Id, status));
         }
 
         cluster.GetSnapshotReplyDelay = _ => 60_000;
