@@ -92,20 +92,25 @@ internal sealed class NatsSystem() : ComparedSystem("nats")
             MaxMsgsPerSubject = operation == Operation.Lock ? 1 : -1,
         };
         string? leader = null;
-        await Eventually.TrueAsync("NATS has created the stream", async () =>
-        {
-            try
+        var lastError = "none";
+        await Eventually.TrueAsync(
+            () => $"NATS has created the stream (last error: {lastError})",
+            async () =>
             {
-                var creation = client.CreateStreamAsync(configuration, stop).AsTask();
-                leader = (await creation.WaitAsync(TimeSpan.FromSeconds(1), stop)).Info.Cluster?.Leader;
-            }
-            catch (Exception failure) when (failure is NatsException or TimeoutException)
-            {
-                // The servers have not found each other or elected a leader yet.
-            }
+                try
+                {
+                    var creation = client.CreateStreamAsync(configuration, stop).AsTask();
+                    leader = (await creation.WaitAsync(TimeSpan.FromSeconds(1), stop)).Info.Cluster?.Leader;
+                }
+                catch (Exception failure) when (failure is NatsException or TimeoutException)
+                {
+                    // The servers have not found each other or elected a leader yet.
+                    lastError = failure.Message;
+                }
 
-            return leader is not null;
-        });
+                return leader is not null;
+            }
+        );
         return $"127.0.0.1:{leader}";
     }
 
