@@ -1,5 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
@@ -78,6 +81,74 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task Consumer_and_publish_command_wait_until_space_is_no_longer_low()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            cluster.MountSmallDisk(1, mebibytes: 256)
+        );
+        var member = cluster.GetMemberClient(1);
+        await member.SendAsync(HttpMethod.Post, "/v1/topics/orders/messages");
+        var filler = await MakeSpaceLowAsync(cluster);
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddOrdoClient(options => options.Endpoints = [member.ApiAddress]);
+        builder.Services.AddOrdoConsumer<FailingHandler>(
+            "orders",
+            "billing",
+            new() { DeadLetterTopic = "dead", DeadLetterAfterAttempts = 1 }
+        );
+        using var host = builder.Build();
+
+        var publish = TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
+            ["topic", "publish", "orders", "b", "--server", member.ApiAddress]
+        );
+        await host.StartAsync(cancellation);
+        await Eventually.TrueAsync("the consumer reports the rejected dead letter", async () =>
+            (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(cancellation)).Entries.Any(
+                entry => entry.Value.Description?.Contains("low on disk space", StringComparison.Ordinal) == true
+            )
+        );
+        File.Delete(filler);
+
+        Assert.Equal(0, (await publish).ExitCode);
+        var consumer = host.Services.GetRequiredService<IOrdoClient>().GetTopic("orders").GetConsumer("billing");
+        await Eventually.TrueAsync("both messages are dead letters", async () =>
+            (await consumer.GetAsync(cancellation))?.DeadLetterCount == 2
+        );
+        await host.StopAsync(cancellation);
+    }
+
+    [Fact]
+    public async Task Only_one_backup_runs_while_space_is_low()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            cluster.MountSmallDisk(1, mebibytes: 256)
+        );
+        var member = cluster.GetMemberClient(1);
+        await using var client = new OrdoClient(new() { Endpoints = [member.ApiAddress] });
+        var data = RandomNumberGenerator.GetBytes(1_000_000);
+        for (var count = 0; count < 20; count++)
+        {
+            await client.GetTopic("events").PublishAsync(data, cancellationToken: cancellation);
+        }
+
+        // This backup cannot finish, because it is larger than the buffers of its connection and nobody reads it.
+        using var http = new HttpClient();
+        using var stalled = await http.GetAsync(
+            new Uri($"http://{member.ApiAddress}/v1/cluster/backup"),
+            HttpCompletionOption.ResponseHeadersRead,
+            cancellation
+        );
+        await MakeSpaceLowAsync(cluster);
+
+        var second = await member.SendAsync(HttpMethod.Get, "/v1/cluster/backup");
+
+        Assert.Contains("another backup is running", second.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Follower_without_space_for_the_log_catches_up_after_a_large_deletion()
     {
         var cancellation = TestContext.Current.CancellationToken;
@@ -135,6 +206,19 @@ public sealed class FullDiskTests
         );
         Assert.Equal(1, serve.ExitCode);
         Assert.Contains("No space left on the disk", serve.ErrorLines[^1], StringComparison.Ordinal);
+    }
+
+    /// <summary>Fills most of the disk of member 1, and returns the path of the file that takes the space.</summary>
+    private static async Task<string> MakeSpaceLowAsync(OrdoServeCluster cluster)
+    {
+        var directory = cluster.GetDataDirectory(1);
+        var path = Path.Combine(directory, "filler");
+        await File.WriteAllBytesAsync(path, new byte[new DriveInfo(directory).AvailableFreeSpace - (12 << 20)]);
+        await Eventually.TrueAsync("messages are rejected", async () =>
+            (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Post, "/v1/topics/probe/messages")).ErrorCode
+            == "disk-space-low"
+        );
+        return path;
     }
 
     /// <summary>
@@ -195,5 +279,11 @@ public sealed class FullDiskTests
                 )
             );
         }
+    }
+
+    private sealed class FailingHandler : ITopicMessageHandler
+    {
+        public Task HandleAsync(TopicMessage message, CancellationToken cancellationToken) =>
+            throw new IOException("The handler failed.");
     }
 }

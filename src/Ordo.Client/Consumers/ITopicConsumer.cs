@@ -118,7 +118,8 @@ public interface ITopicConsumer
     /// <summary>Atomically copies a message to a dead-letter topic, and acknowledges it and all earlier ones.</summary>
     /// <remarks>
     /// The copy has the further headers <c>topic</c>, <c>topic-id</c>, <c>offset</c>, <c>published-at</c>,
-    /// <c>consumer</c>, <c>attempts</c> and <c>error</c>, each with the prefix <c>ordo-dead-letter-</c>.
+    /// <c>consumer</c>, <c>attempts</c> and <c>error</c>, each with the prefix <c>ordo-dead-letter-</c>. Like any new
+    /// message, it can be rejected with <see cref="OrdoErrorCode.DiskSpaceLow"/>. Nothing is acknowledged in that case.
     /// </remarks>
     /// <param name="ackId">The ack ID of the message.</param>
     /// <param name="deadLetterTopic">Another topic, which the user may write to. It is created if necessary.</param>

@@ -37,10 +37,8 @@ internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
     {
         var page = await FetchAsync();
         var endOffset = page.Consumer.NextOffset + page.Consumer.Lag;
-        if (page.Messages is [var first, ..])
+        if (page.Messages is [var first, ..] && await TryDeadLetterAsync(consumer, first))
         {
-            // All workloads share the dead-letter topic, so each replay must pass over the letters of the others.
-            await consumer.DeadLetterAsync(first.AckId!, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
             _hasDeadLetters = true;
             await client.Set.PauseAsync();
         }
@@ -68,6 +66,21 @@ internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
         }
 
         Task<ConsumerMessagePage> FetchAsync() => consumer.FetchAsync(cancellationToken: client.Set.Aborted);
+    }
+
+    /// <summary>Returns false if the cluster has rejected the copy because a fault has filled a disk.</summary>
+    private async Task<bool> TryDeadLetterAsync(ITopicConsumer consumer, TopicMessage message)
+    {
+        try
+        {
+            // All workloads share the dead-letter topic, so each replay must pass over the letters of the others.
+            await consumer.DeadLetterAsync(message.AckId!, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
+            return true;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.DiskSpaceLow)
+        {
+            return false;
+        }
     }
 
     /// <summary>If this acknowledgment took effect, the page would be missing from the processed messages.</summary>
