@@ -28,7 +28,7 @@ public static class OrdoModules
             leases,
             new LockTable(services, leases),
             new TreeModule(services, leases),
-            new AuditModule(services, topics, leases),
+            new AuditModule(services, topics),
         ];
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
 using Ordo.Server.Embedded;
+using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Storage;
 
@@ -110,10 +111,10 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         DataDirectories.InitializeSingleMemberIfEmpty(disk, MemberId);
         return MemberHost.Open(
-            new MemberHostOptions
+            new OrdoMemberOptions
             {
-                SelfId = MemberId,
-                Members = [new ConfiguredMember(MemberId, new DnsEndPoint("localhost", 0), "")],
+                MemberId = MemberId,
+                Members = [new ClusterFileMember(MemberId, "localhost", ApiPort: 0, PeerPort: 0, "memory")],
                 DataDirectory = "memory",
                 Clock = clock,
                 UsesWallClockForClusterTime = true,

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Systems.Shared;
@@ -36,10 +35,6 @@ internal static class ServerCommandHelpers
                 catch (ChildStartupFailedException failure) when (failure.ExitInfo.HasReportedError)
                 {
                     return failure.ExitCode;
-                }
-                catch (OrdoException failure)
-                {
-                    throw new CommandException($"A request to the cluster failed: {failure.Message}");
                 }
             }
         );

@@ -50,11 +50,7 @@ internal sealed record MutationTarget(string Name, string Project, string TestPr
             Files = ["Kernel/History/*.cs"],
             Tests = [.. KeyTests, "AdvanceTests", "InconsistentSnapshotTests", "MessageStorageTests"],
         },
-        new("rocksdb", "Ordo.Server", "Ordo.Server.Tests")
-        {
-            Files = ["Runtime/Persistence/RocksDb/*.cs"],
-            Tests = ["RocksDb"],
-        },
+        new("rocksdb", "Ordo.Storage.RocksDb", "Ordo.Server.Tests") { Files = ["*.cs"], Tests = ["RocksDb"] },
         new("raft", "Ordo.Raft") { Files = ["*.cs"], Tests = ["Ordo.Raft.Tests"] },
     ];
 

@@ -47,7 +47,7 @@ internal sealed record RestoreTarget(
     {
         var settings = ServerConfiguration.Read(config, []);
         var first = member ?? settings.SelectedMemberId ?? settings.ClusterFile.Members[0].Id;
-        var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptions();
+        var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptionsWithAllParts();
         var directory = data ?? options.DataDirectory;
         return new RestoreTarget(
             directory,
@@ -55,7 +55,7 @@ internal sealed record RestoreTarget(
             first,
             Path.GetFullPath(directory),
             options.TlsFiles.CaPath.Length > 0,
-            MemberHostFactory.CreateLogBackend(options).Factory,
+            options.LogBackend.Factory,
             ConfigPathToWrite: null,
             $"Start member {first} with its data in {directory}, and any other members without data."
         );

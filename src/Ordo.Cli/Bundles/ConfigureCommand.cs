@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
-using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Bundles;
@@ -127,7 +126,7 @@ internal static class ConfigureCommand
     private static void WarnIfEtcdLacksTls(ClusterDirectory directory)
     {
         var servers = ServerConfiguration.ReadFileWithoutOverrides(directory.SettingsPath).EtcdServers;
-        if (servers.FirstOrDefault(EtcdBackendOptions.IsRemoteWithoutTls) is { } server)
+        if (servers.FirstOrDefault(EtcdOptions.IsRemoteWithoutTls) is { } server)
         {
             StandardError.WriteLine(
                 $"warning: The members connect to etcd at {server} without TLS. Anyone on that network can read all "

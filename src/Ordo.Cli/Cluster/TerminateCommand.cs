@@ -63,8 +63,8 @@ internal static class TerminateCommand
         {
             var settings = ServerConfiguration.Read(config, []);
             var member = settings.SelectedMemberId ?? settings.ClusterFile.Members[0].Id;
-            var options = ServerConfiguration.Read(config, [new("member", $"{member}")]).ToOptions();
-            var backend = MemberHostFactory.CreateLogBackend(options);
+            var options = ServerConfiguration.Read(config, [new("member", $"{member}")]).ToOptionsWithAllParts();
+            var backend = options.LogBackend;
             if (await backend.TerminateClusterAsync(clusterId, options.Clock) is { } error)
             {
                 throw new CommandException(error);

@@ -75,7 +75,7 @@ internal static partial class ProtoMapper
         if (hasKey)
         {
             response.Replayed = ids.Replayed;
-            response.KeyExpiresAt = ids.KeyExpiresAt?.ToTimestamp();
+            response.KeyRetentionEndsAt = ids.KeyRetentionEndsAt?.ToTimestamp();
         }
 
         return response;
@@ -88,7 +88,7 @@ internal static partial class ProtoMapper
         var ids = new IdRange(first.Id, numbers[^1].Id)
         {
             Replayed = first.Replayed,
-            KeyExpiresAt = first.KeyExpiresAt,
+            KeyRetentionEndsAt = first.KeyRetentionEndsAt,
         };
         var response = ids.ToProto(name, hasKey);
         response.Number = first.Number;
@@ -114,7 +114,7 @@ internal static partial class ProtoMapper
         if (hasKey)
         {
             response.Replayed = offsets.Replayed;
-            response.KeyExpiresAt = offsets.KeyExpiresAt?.ToTimestamp();
+            response.KeyRetentionEndsAt = offsets.KeyRetentionEndsAt?.ToTimestamp();
         }
 
         return response;

@@ -30,7 +30,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     {
         try
         {
-            var options = ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptions();
+            var options = ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptionsWithAllParts();
             options.IsInitializedByHost = NeedsInitialization;
             if (options.DiskBytes == 0)
             {

@@ -7,6 +7,7 @@ using Ordo.Server;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Cli.Local;
 

@@ -142,7 +142,10 @@ internal static class ServeCommand
             var configuration = ServerConfiguration.Read(file, values);
             if (!printOnly)
             {
-                var options = configuration.ToOptions() with { IsInitializedByHost = isInitializedByParent };
+                var options = configuration.ToOptionsWithAllParts() with
+                {
+                    IsInitializedByHost = isInitializedByParent,
+                };
                 Action<ListenAddresses> onListening =
                     isChild ? _ => { }
                     : json ? PrintListenAddressesAsJson

@@ -42,7 +42,7 @@ internal sealed partial class WalPrinter(TextWriter output)
 
     private void WriteSegment(ScannedSegment segment) =>
         output.WriteLine(
-            $"segment {segment.FileName}: {segment.Identity}, segment number {segment.SegmentGeneration}, first "
+            $"segment {segment.FileName}: {segment.Identity}, segment number {segment.SegmentNumber}, first "
                 + $"record {segment.FirstRecordNumber}, {segment.SegmentSizeBytes} bytes"
         );
 

@@ -154,7 +154,7 @@ internal sealed class UnaryCallInvoker(
         }
 
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
-        var history = new CallHistory(policy.Kind);
+        var history = new FailedAttempts(policy.Kind);
         try
         {
             return await RunAttemptsAsync(attempt, policy, history, linkedSource.Token).ConfigureAwait(false);
@@ -254,7 +254,7 @@ internal sealed class UnaryCallInvoker(
     private async Task<TReply> RunAttemptsAsync<TReply>(
         CallAttempt<TReply> attempt,
         CallPolicy policy,
-        CallHistory history,
+        FailedAttempts history,
         CancellationToken cancellationToken
     )
     {
@@ -339,7 +339,7 @@ internal sealed class UnaryCallInvoker(
             : failure.ToRejectionOrNull();
 
     /// <summary>Allows one more attempt if the token may have been replaced since the call began.</summary>
-    private bool TryUseNewToken(OrdoErrorCode? code, CallHistory history) =>
+    private bool TryUseNewToken(OrdoErrorCode? code, FailedAttempts history) =>
         settings.MayNeedNewToken(code) && ++history.RejectedTokenCount == 1;
 
     private OrdoUnavailableException CreateTimeoutException(string lastError, Exception? cause) =>
@@ -454,7 +454,7 @@ internal sealed class UnaryCallInvoker(
         Task.Delay(settings.RetryPolicy.GetDelay(retryCount), settings.Clock, cancellationToken);
 
     /// <summary>What the failed attempts of one call have shown.</summary>
-    private sealed class CallHistory(CallKind kind)
+    private sealed class FailedAttempts(CallKind kind)
     {
         public WriteOutcome Outcome { get; private set; }
         public bool WasSent { get; private set; }

@@ -194,14 +194,14 @@ internal static partial class ProtocolMapper
         new(source.First, source.Last, source.HasStep ? source.Step : 1)
         {
             Replayed = source.Replayed,
-            KeyExpiresAt = source.KeyExpiresAt?.ToDateTimeOffset(),
+            KeyRetentionEndsAt = source.KeyRetentionEndsAt?.ToDateTimeOffset(),
         };
 
     public static OffsetRange ToOffsetRange(this V1.PublishResponse source) =>
         new(source.First, source.Last)
         {
             Replayed = source.Replayed,
-            KeyExpiresAt = source.KeyExpiresAt?.ToDateTimeOffset(),
+            KeyRetentionEndsAt = source.KeyRetentionEndsAt?.ToDateTimeOffset(),
         };
 
     public static DocumentNumber ToNumber(this V1.NextResponse source, int index) =>
@@ -212,7 +212,7 @@ internal static partial class ProtocolMapper
             Date = ToDate(source.Date).GetValueOrDefault(),
             Series = source.HasSeries ? source.Series : null,
             Replayed = source.Replayed,
-            KeyExpiresAt = source.KeyExpiresAt?.ToDateTimeOffset(),
+            KeyRetentionEndsAt = source.KeyRetentionEndsAt?.ToDateTimeOffset(),
         };
 
     public static IReadOnlyList<DocumentNumber> ToNumbers(this V1.NextResponse source) =>

@@ -20,12 +20,12 @@ public sealed record DocumentNumber
     /// <inheritdoc cref="IdRange.Replayed"/>
     public bool Replayed { get; init; }
 
-    /// <inheritdoc cref="IdRange.KeyExpiresAt"/>
-    public DateTimeOffset? KeyExpiresAt { get; init; }
+    /// <inheritdoc cref="IdRange.KeyRetentionEndsAt"/>
+    public DateTimeOffset? KeyRetentionEndsAt { get; init; }
 
     /// <summary>Compares two results. A replayed result equals the original.</summary>
     /// <param name="other">The other result.</param>
-    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyExpiresAt"/>.</returns>
+    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyRetentionEndsAt"/>.</returns>
     public bool Equals(DocumentNumber? other) =>
         other is not null && Number == other.Number && Id == other.Id && Date == other.Date && Series == other.Series;
 

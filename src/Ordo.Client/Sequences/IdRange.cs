@@ -22,7 +22,7 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
 
     /// <summary>Gets when the retention of the idempotency key ends, or null if the request had no key.</summary>
     /// <remarks>The key of a document number lasts beyond this time, until an admin trims its period.</remarks>
-    public DateTimeOffset? KeyExpiresAt { get; init; }
+    public DateTimeOffset? KeyRetentionEndsAt { get; init; }
 
     /// <summary>Gets the number of IDs in the range.</summary>
     public int Count => Step <= 0 ? 0 : (int)(((Last - First) / Step) + 1);
@@ -37,7 +37,7 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
 
     /// <summary>Compares two results. A replayed result equals the original.</summary>
     /// <param name="other">The other result.</param>
-    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyExpiresAt"/>.</returns>
+    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyRetentionEndsAt"/>.</returns>
     public bool Equals(IdRange other) => First == other.First && Last == other.Last && Step == other.Step;
 
     /// <inheritdoc/>

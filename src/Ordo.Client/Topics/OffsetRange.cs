@@ -8,15 +8,15 @@ public readonly record struct OffsetRange(long First, long Last)
     /// <inheritdoc cref="IdRange.Replayed"/>
     public bool Replayed { get; init; }
 
-    /// <inheritdoc cref="IdRange.KeyExpiresAt"/>
-    public DateTimeOffset? KeyExpiresAt { get; init; }
+    /// <inheritdoc cref="IdRange.KeyRetentionEndsAt"/>
+    public DateTimeOffset? KeyRetentionEndsAt { get; init; }
 
     /// <summary>Gets the number of messages.</summary>
     public int Count => (int)(Last - First + 1);
 
     /// <summary>Compares two results. A replayed result equals the original.</summary>
     /// <param name="other">The other result.</param>
-    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyExpiresAt"/>.</returns>
+    /// <returns>Whether they are equal, ignoring <see cref="Replayed"/> and <see cref="KeyRetentionEndsAt"/>.</returns>
     public bool Equals(OffsetRange other) => First == other.First && Last == other.Last;
 
     /// <inheritdoc/>

@@ -43,6 +43,12 @@ public interface ILogBackend
     /// </summary>
     bool ShouldExpireLeases { get; }
 
+    /// <summary>
+    /// Whether every applied entry should be in a snapshot within seconds. That matters if the member's disk holds no
+    /// log, because only the snapshot remains if the backend loses its data.
+    /// </summary>
+    bool NeedsFrequentSnapshots { get; }
+
     /// <summary>The snapshots with which this member can catch up, or null if the log is sufficient.</summary>
     SnapshotRange? NeededSnapshot { get; }
 
@@ -77,6 +83,17 @@ public interface ILogBackend
     /// <see cref="LogBackendSetup.Reads"/>. The backend may leave requests in their queue for a later step.
     /// </summary>
     void DispatchRequests(OrdoState state, MemberEffects effects);
+
+    /// <summary>
+    /// Returns the entry after which this member would need the log again if it restarted now. Its peers retain the
+    /// entries from there on.
+    /// </summary>
+    LogIndex GetStoredIndex(LogIndex appliedIndex, LogIndex snapshotIndex);
+
+    /// <summary>
+    /// Returns the configuration in a peer's handshake if the member should adopt it ahead of the log, or null.
+    /// </summary>
+    ClusterConfiguration? GetConfigurationToAdopt(Handshake handshake);
 
     /// <summary>Makes the member's status known to the other members.</summary>
     void PublishStatus(MemberStatus status, MemberEffects effects);
@@ -152,9 +169,21 @@ public interface ILogBackendFactory
     string Name { get; }
 
     /// <summary>
-    /// Whether the member's own disk holds the log. If the log is stored elsewhere, the member saves a snapshot before
-    /// it stops. After a restart, the member must reach the backend to get the entries after that snapshot.
+    /// Whether the member's own disk holds the log. After a restart, a member without a local log must reach the
+    /// backend to get the entries after its snapshot.
     /// </summary>
+    /// <remarks>
+    /// Decisions that a running member makes in a step belong to <see cref="ILogBackend"/>. This fact is for the three
+    /// classes that work while no backend exists, or on other threads:
+    /// <list type="bullet">
+    /// <item>
+    /// <see cref="LifecycleMachine"/> waits for an external log before it creates a cluster, and saves a snapshot
+    /// before a member without a local log stops.
+    /// </item>
+    /// <item><c>MemberHost</c> does not assume that a cluster has no users before it has read the external log.</item>
+    /// <item><c>MembershipRequests</c> catches up with the external log before it plans a change.</item>
+    /// </list>
+    /// </remarks>
     bool StoresLogLocally { get; }
 
     /// <summary>Why leadership can never be transferred with this backend, or null if it can.</summary>

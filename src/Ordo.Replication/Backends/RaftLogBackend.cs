@@ -93,6 +93,8 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public bool IsNeededByPeers => IsLeader && !IsOnlyVoter;
 
+    public bool NeedsFrequentSnapshots => false;
+
     public bool IsCommitIndexPersisted => _persistedCommitIndex >= Raft.CommitIndex;
 
     public bool ShouldExpireLeases => IsReadyLeader;
@@ -194,6 +196,11 @@ internal sealed class RaftLogBackend : ILogBackend
             Raft.RequestReadBarrier(_reads.StartBarrier(Now));
         }
     }
+
+    public LogIndex GetStoredIndex(LogIndex appliedIndex, LogIndex snapshotIndex) => appliedIndex;
+
+    /// <remarks>The leader sends every change, or a snapshot that includes it.</remarks>
+    public ClusterConfiguration? GetConfigurationToAdopt(Handshake handshake) => null;
 
     public void PublishStatus(MemberStatus status, MemberEffects effects)
     {
@@ -378,7 +385,7 @@ internal sealed class RaftLogBackend : ILogBackend
 
     private bool IsQuorumAMinorityOfIntendedVoters(OrdoState state)
     {
-        var members = Member.ReadClusterConfiguration(state, _options).Members;
+        var members = ClusterTracker.ReadConfiguration(state, _options).Members;
         return 2 * Raft.Voters.QuorumSize < members.Count(member => member.ShouldBeVoter);
     }
 

@@ -54,7 +54,8 @@ public sealed record LocalMemberInfo
     public required ClusterConfiguration Configuration { get; init; }
 
     /// <summary>The latest status from each peer, and when it was received.</summary>
-    public required IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; }
+    public IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; } =
+        new Dictionary<MemberId, (MemberStatus, Instant)>();
 
     /// <summary>The peers whose connection has closed since their latest status.</summary>
     public IReadOnlyList<MemberId> DisconnectedPeers { get; init; } = [];

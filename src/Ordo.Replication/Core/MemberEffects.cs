@@ -61,7 +61,7 @@ public sealed class MemberEffects
 
     /// <summary>
     /// Whether the member's files have passed that check. The host must call
-    /// <see cref="MemberLifecycle.OnFilesReadableAgain"/>.
+    /// <see cref="LifecycleMachine.OnFilesReadableAgain"/>.
     /// </summary>
     public bool ShouldReload { get; set; }
 

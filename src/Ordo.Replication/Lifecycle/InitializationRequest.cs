@@ -7,7 +7,7 @@ namespace Ordo.Replication;
 /// An ID that a client repeats when it retries. A retry of the attempt that proposed the cluster succeeds.
 /// </param>
 /// <param name="Deadline">The time at which the member stops waiting for the other members.</param>
-/// <param name="OnCompleted">Receives the result once. It must not call the <see cref="MemberLifecycle"/>.</param>
+/// <param name="OnCompleted">Receives the result once. It must not call the <see cref="LifecycleMachine"/>.</param>
 public sealed record InitializationRequest(Guid AttemptId, Instant Deadline, Action<InitializationResult> OnCompleted);
 
 public enum InitializationOutcome

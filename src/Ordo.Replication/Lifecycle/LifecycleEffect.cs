@@ -4,14 +4,14 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The nondeterministic values that <see cref="MemberLifecycle"/> needs. The simulator derives them from its seed.
+/// The nondeterministic values that <see cref="LifecycleMachine"/> needs. The simulator derives them from its seed.
 /// </summary>
 public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow)
 {
     public HistoryStoreFactory OpenHistoryStore { get; init; } = SimpleHistoryStore.Open;
 }
 
-/// <summary>The settings of a <see cref="MemberLifecycle"/>.</summary>
+/// <summary>The settings of a <see cref="LifecycleMachine"/>.</summary>
 public sealed record LifecycleOptions
 {
     /// <summary>The configured members, including this one. Only their IDs and addresses are used.</summary>
@@ -55,9 +55,9 @@ public sealed record LifecycleOptions
 }
 
 /// <summary>The phases of a member's process, in the order in which they normally occur.</summary>
-public enum MemberPhase
+public enum LifecyclePhase
 {
-    /// <summary><see cref="MemberLifecycle.Start"/> has not been called yet.</summary>
+    /// <summary><see cref="LifecycleMachine.Start"/> has not been called yet.</summary>
     Created,
 
     /// <summary>
@@ -113,7 +113,7 @@ public enum ShutdownProgress
     FinalSnapshotEnded,
 }
 
-/// <summary>An immutable view of a <see cref="MemberLifecycle"/>.</summary>
+/// <summary>An immutable view of a <see cref="LifecycleMachine"/>.</summary>
 /// <param name="Phase">The phase of the process.</param>
 /// <param name="DirectoryState">Whether the data directory belongs to a cluster.</param>
 /// <param name="Identity">The identity of the data directory.</param>
@@ -123,14 +123,14 @@ public enum ShutdownProgress
 /// it cannot participate in the cluster.
 /// </param>
 public sealed record LifecycleStatus(
-    MemberPhase Phase,
+    LifecyclePhase Phase,
     DirectoryState DirectoryState,
     DirectoryIdentity Identity,
     string? Rejection,
     bool HasFinishedStartup
 );
 
-/// <summary>Something that <see cref="MemberLifecycle"/> asks its host to do.</summary>
+/// <summary>Something that <see cref="LifecycleMachine"/> asks its host to do.</summary>
 public abstract record LifecycleEffect
 {
     private LifecycleEffect() { }
@@ -150,24 +150,24 @@ public abstract record LifecycleEffect
 
     /// <summary>
     /// Exchange handshakes with a configured member on a new connection, and close it. The host must report the reply,
-    /// an error or a timeout to <see cref="MemberLifecycle.OnProbeCompleted"/>, together with this object.
+    /// an error or a timeout to <see cref="LifecycleMachine.OnProbeCompleted"/>, together with this object.
     /// </summary>
     public sealed record ProbePeer(MemberId Peer, Handshake Request) : LifecycleEffect;
 
     /// <summary>
     /// Create the external log of a new cluster atomically, if the log is empty. This commits an initialization.
-    /// Every member learns the result through <see cref="MemberLifecycle.OnExternalLogRead"/>.
+    /// Every member learns the result through <see cref="LifecycleMachine.OnExternalLogRead"/>.
     /// </summary>
     public sealed record CreateExternalLog(ClusterProposal Proposal) : LifecycleEffect;
 
     /// <summary>
     /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, the host must queue inputs
-    /// for the member. The host must eventually call <see cref="MemberLifecycle.OnStorageClosed"/>, even if opening
+    /// for the member. The host must eventually call <see cref="LifecycleMachine.OnStorageClosed"/>, even if opening
     /// fails.
     /// </summary>
     public sealed record OpenStorage : LifecycleEffect;
 
-    /// <summary>Create the member, and call <see cref="MemberLifecycle.OnMemberStarted"/> once it runs.</summary>
+    /// <summary>Create the member, and call <see cref="LifecycleMachine.OnMemberStarted"/> once it runs.</summary>
     /// <param name="ReloadCount">See <see cref="MemberOptions.ReloadCount"/>.</param>
     public sealed record StartMember(DirectoryIdentity Identity, int ReloadCount = 0) : LifecycleEffect;
 

@@ -13,7 +13,7 @@ namespace Ordo.Replication;
 /// <param name="timeout">How long to wait for a quorum to confirm the read.</param>
 /// <param name="onCompleted">Receives the result, exactly once.</param>
 public sealed class ReadinessProbe(
-    MemberLifecycle lifecycle,
+    LifecycleMachine lifecycle,
     Func<Instant> getTime,
     TimeSpan timeout,
     Action<Readiness> onCompleted

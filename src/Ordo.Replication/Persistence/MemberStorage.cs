@@ -31,8 +31,8 @@ public sealed class MemberStorage : IDisposable
     private readonly SparseLogIndex _logIndex = new();
     private readonly int _maxRecordPayloadBytes;
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
-    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegmentBounds = new();
-    private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegmentBounds;
+    private readonly Queue<(ulong SegmentNumber, LogIndex LastIndex)> _closedSegmentBounds = new();
+    private (ulong SegmentNumber, LogIndex LastIndex) _currentSegmentBounds;
     private RecoveredState? _recoveredState;
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
@@ -239,11 +239,11 @@ public sealed class MemberStorage : IDisposable
             _closedSegmentBounds.Dequeue();
         }
 
-        var oldestGeneration = _closedSegmentBounds.TryPeek(out var first)
-            ? first.SegmentGeneration
-            : _currentSegmentBounds.SegmentGeneration;
-        _logIndex.RemoveSegmentsBefore(oldestGeneration);
-        _wal.ReleaseSegmentsBefore(oldestGeneration);
+        var oldestSegmentNumber = _closedSegmentBounds.TryPeek(out var first)
+            ? first.SegmentNumber
+            : _currentSegmentBounds.SegmentNumber;
+        _logIndex.RemoveSegmentsBefore(oldestSegmentNumber);
+        _wal.ReleaseSegmentsBefore(oldestSegmentNumber);
         _wal.DeleteSurplusSpares();
         return IsOldestObsolete();
 
@@ -451,18 +451,15 @@ public sealed class MemberStorage : IDisposable
     private void TrackRecord(WalPosition position, LogRecord record)
     {
         _logIndex.Add(record.PersistBatch, position);
-        var segmentGeneration = position.SegmentGeneration;
+        var segmentNumber = position.SegmentNumber;
         var last = record.PersistBatch.PrevLogIndex + record.PersistBatch.Entries.Length;
-        if (
-            _currentSegmentBounds.SegmentGeneration != 0
-            && _currentSegmentBounds.SegmentGeneration != segmentGeneration
-        )
+        if (_currentSegmentBounds.SegmentNumber != 0 && _currentSegmentBounds.SegmentNumber != segmentNumber)
         {
             _closedSegmentBounds.Enqueue(_currentSegmentBounds);
             _currentSegmentBounds = default;
         }
 
-        _currentSegmentBounds = (segmentGeneration, LogIndex.Max(_currentSegmentBounds.LastIndex, last));
+        _currentSegmentBounds = (segmentNumber, LogIndex.Max(_currentSegmentBounds.LastIndex, last));
         _lastRecord = record;
     }
 }

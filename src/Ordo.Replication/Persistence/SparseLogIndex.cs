@@ -55,16 +55,16 @@ internal sealed class SparseLogIndex
         }
     }
 
-    public void RemoveSegmentsBefore(ulong generation)
+    public void RemoveSegmentsBefore(ulong segmentNumber)
     {
         lock (_lock)
         {
-            _extents.RemoveAll(extent => extent.First.SegmentGeneration < generation);
+            _extents.RemoveAll(extent => extent.First.SegmentNumber < segmentNumber);
         }
     }
 
     private static bool CanMerge(in LogExtent first, in LogExtent second) =>
         first.LastIndex == second.PrevIndex
-        && first.First.SegmentGeneration == second.First.SegmentGeneration
+        && first.First.SegmentNumber == second.First.SegmentNumber
         && second.EndOffset - first.First.Offset <= MaxExtentBytes;
 }

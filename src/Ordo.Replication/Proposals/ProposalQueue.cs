@@ -90,6 +90,9 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     internal LogSpace LogSpace { get; } = new();
 
+    /// <inheritdoc cref="Member.Incarnation"/>
+    internal ulong Incarnation => incarnation;
+
     private Instant NextDeadlineCheckAt => Instant.Max(_nextDeadline, _lastDeadlineCheckAt + MinDeadlineCheckInterval);
 
     private Span<Proposal> PendingProposals =>

@@ -10,7 +10,6 @@ using Ordo.Server.Http;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
-using Ordo.Server.ZooKeeper;
 
 namespace Ordo.Server;
 
@@ -78,7 +77,7 @@ internal static class KestrelSetup
     )
     {
         // Create the server now and not for the first connection, because it must exist before the member starts.
-        var server = kestrel.ApplicationServices.GetRequiredService<ZooKeeperServer>();
+        var server = kestrel.ApplicationServices.GetRequiredService<IZooKeeperFrontEnd>();
         kestrel.Listen(port, listen =>
         {
             if (certificate is not null)

@@ -11,9 +11,9 @@ namespace Ordo.Server;
 internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _memberHost;
-    private readonly MemberWebHost _webHost;
+    private readonly WebServer _webServer;
 
-    private OrdoServer(MemberHost host, MemberWebHost webHost) => (_memberHost, _webHost) = (host, webHost);
+    private OrdoServer(MemberHost host, WebServer webServer) => (_memberHost, _webServer) = (host, webServer);
 
     /// <summary>
     /// Completes when the member accepts requests, even if it knows no leader yet. It never completes if the member
@@ -44,12 +44,12 @@ internal sealed class OrdoServer : IAsyncDisposable
         var certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
         options = options with { Certificate = certificate };
         options.InitializationRefusal = StartupSecurity.GetInitializationRefusal(options, address);
-        var host = MemberHostFactory.Open(options, loggerFactory);
+        var host = MemberHost.Open(options, loggerFactory);
         try
         {
             var otlpEndpoint = OtlpConfiguration.GetEndpoint(options);
-            var webHost = MemberWebHost.Build(host, options, address, loggerFactory, configure, otlpEndpoint);
-            return new OrdoServer(host, webHost);
+            var webServer = WebServer.Build(host, options, address, loggerFactory, configure, otlpEndpoint);
+            return new OrdoServer(host, webServer);
         }
         catch
         {
@@ -63,13 +63,13 @@ internal sealed class OrdoServer : IAsyncDisposable
     internal MemberHost MemberHost => _memberHost;
 
     /// <summary>The services of the host, for tests.</summary>
-    internal IServiceProvider Services => _webHost.Services;
+    internal IServiceProvider Services => _webServer.Services;
 
     /// <summary>Opens the ports and starts the member.</summary>
     /// <exception cref="ServerStartException">A port cannot be opened.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
-        await _webHost.StartAsync(cancellation);
+        await _webServer.StartAsync(cancellation);
         _memberHost.Start();
     }
 
@@ -78,16 +78,16 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// </summary>
     public async Task StopAsync()
     {
-        _webHost.EndStreamingCalls();
+        _webServer.EndStreamingCalls();
         await _memberHost.StopAsync();
-        await _webHost.StopAsync();
+        await _webServer.StopAsync();
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        await _webHost.DisposeAsync();
+        await _webServer.DisposeAsync();
         await _memberHost.DisposeAsync();
     }
 }

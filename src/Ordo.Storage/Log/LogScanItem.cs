@@ -7,7 +7,7 @@ public abstract record LogScanItem(string FileName, long Offset);
 public sealed record ScannedSegment(
     string FileName,
     StorageIdentity Identity,
-    ulong SegmentGeneration,
+    ulong SegmentNumber,
     ulong FirstRecordNumber,
     long SegmentSizeBytes
 ) : LogScanItem(FileName, 0);
@@ -16,19 +16,14 @@ public sealed record ScannedSegment(
 public sealed record ScannedRecord(
     string FileName,
     long Offset,
-    ulong SegmentGeneration,
+    ulong SegmentNumber,
     ulong RecordNumber,
     ulong LastFlushedRecordNumber,
     ReadOnlyMemory<byte> Payload
 ) : LogScanItem(FileName, Offset)
 {
     public WalPosition Position =>
-        new(
-            RecordNumber,
-            SegmentGeneration,
-            (int)Offset,
-            (int)Offset + RecordHeader.GetTotalRecordLength(Payload.Length)
-        );
+        new(RecordNumber, SegmentNumber, (int)Offset, (int)Offset + RecordHeader.GetTotalRecordLength(Payload.Length));
 }
 
 /// <summary>The log ends here, and the next record will be written here.</summary>

@@ -48,7 +48,7 @@ internal sealed class LogScanner
             yield return new ScannedSegment(
                 file,
                 header.Identity,
-                header.Generation,
+                header.SegmentNumber,
                 header.FirstRecordNumber,
                 header.SegmentSizeBytes
             );
@@ -60,7 +60,7 @@ internal sealed class LogScanner
                 yield return new ScannedRecord(
                     file,
                     offset,
-                    header.Generation,
+                    header.SegmentNumber,
                     number,
                     record.LastFlushedRecordNumber,
                     payload
@@ -166,8 +166,8 @@ internal sealed class LogScanner
         foreach (var file in _disk.ListFiles())
         {
             if (
-                SegmentFileName.TryParseSegment(file, out var generation)
-                && ReadHeader(file, generation, ref expected) is { } error
+                SegmentFileName.TryParseSegment(file, out var segmentNumber)
+                && ReadHeader(file, segmentNumber, ref expected) is { } error
             )
             {
                 return error;
@@ -177,7 +177,7 @@ internal sealed class LogScanner
         return null;
     }
 
-    private StorageException? ReadHeader(string file, ulong generation, ref StorageIdentity? expected)
+    private StorageException? ReadHeader(string file, ulong segmentNumber, ref StorageIdentity? expected)
     {
         var bytes = new byte[SegmentHeader.Size];
         using (var handle = _disk.OpenFile(file, FileAccess.Read))
@@ -188,7 +188,7 @@ internal sealed class LogScanner
         SegmentHeader header;
         try
         {
-            if (!SegmentHeader.TryRead(bytes, file, out header) || header.Generation != generation)
+            if (!SegmentHeader.TryRead(bytes, file, out header) || header.SegmentNumber != segmentNumber)
             {
                 return new CorruptLogException(file, 0, "the segment header is invalid");
             }
@@ -203,12 +203,12 @@ internal sealed class LogScanner
             return new IdentityMismatchException(file, header.Identity, expected.Value);
         }
 
-        if (_segments.Count > 0 && generation != _segments[^1].Header.Generation + 1)
+        if (_segments.Count > 0 && segmentNumber != _segments[^1].Header.SegmentNumber + 1)
         {
             return new CorruptLogException(
                 file,
                 0,
-                $"the segment before it, '{SegmentFileName.ForSegment(generation - 1)}', is missing"
+                $"the segment before it, '{SegmentFileName.ForSegment(segmentNumber - 1)}', is missing"
             );
         }
 

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Ordo.Storage;
 
 /// <summary>
-/// Formats and parses the names of segments (<c>wal-GENERATION.log</c>) and spare files (<c>spare-NUMBER.log</c>).
-/// GENERATION is the segment number. Both numbers have 16 hexadecimal digits.
+/// Formats and parses the names of segments (<c>wal-SEGMENT.log</c>) and spare files (<c>spare-NUMBER.log</c>).
+/// Both numbers have 16 hexadecimal digits.
 /// </summary>
 internal static class SegmentFileName
 {
@@ -12,12 +12,12 @@ internal static class SegmentFileName
     private const string SparePrefix = "spare-";
     private const string Suffix = ".log";
 
-    public static string ForSegment(ulong generation) => $"{SegmentPrefix}{generation:x16}{Suffix}";
+    public static string ForSegment(ulong segmentNumber) => $"{SegmentPrefix}{segmentNumber:x16}{Suffix}";
 
     public static string ForSpare(ulong number) => $"{SparePrefix}{number:x16}{Suffix}";
 
-    public static bool TryParseSegment(string name, out ulong generation) =>
-        TryParse(name, SegmentPrefix, out generation);
+    public static bool TryParseSegment(string name, out ulong segmentNumber) =>
+        TryParse(name, SegmentPrefix, out segmentNumber);
 
     public static bool TryParseSpare(string name, out ulong number) => TryParse(name, SparePrefix, out number);
 

@@ -11,12 +11,12 @@ namespace Ordo.Storage;
 /// All records before <paramref name="FirstRecordNumber"/> were flushed before this header was written. If some of them
 /// are missing at the end of the previous segment, that segment is corrupt.
 /// </remarks>
-/// <param name="Generation">
+/// <param name="SegmentNumber">
 /// The segment number. It increases by 1 for each new segment, even if the segment reuses an old file.
 /// </param>
 internal readonly record struct SegmentHeader(
     StorageIdentity Identity,
-    ulong Generation,
+    ulong SegmentNumber,
     ulong FirstRecordNumber,
     long SegmentSizeBytes
 )
@@ -31,7 +31,7 @@ internal readonly record struct SegmentHeader(
 
     private const int IdentityOffset = FileFormatHeader.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
-    private const int GenerationOffset = ChecksumOffset + 4;
+    private const int SegmentNumberOffset = ChecksumOffset + 4;
 
     /// <summary>
     /// The seed for record header checksums. It is derived from the cluster, member and segment number, so that old
@@ -43,7 +43,7 @@ internal readonly record struct SegmentHeader(
         {
             Span<byte> identity = stackalloc byte[StorageIdentity.Size];
             Identity.Write(identity);
-            return Crc32C.Compute(Generation, Crc32C.Compute(identity));
+            return Crc32C.Compute(SegmentNumber, Crc32C.Compute(identity));
         }
     }
 
@@ -51,7 +51,7 @@ internal readonly record struct SegmentHeader(
     {
         FileFormatHeader.WalSegmentFormat.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[GenerationOffset..], Generation);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[SegmentNumberOffset..], SegmentNumber);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordNumberOffset..], FirstRecordNumber);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..], SegmentSizeBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
@@ -72,7 +72,7 @@ internal readonly record struct SegmentHeader(
 
         header = new SegmentHeader(
             StorageIdentity.Read(bytes[IdentityOffset..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[GenerationOffset..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[SegmentNumberOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordNumberOffset..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..])
         );
@@ -81,5 +81,5 @@ internal readonly record struct SegmentHeader(
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>
-        Crc32C.Compute(bytes[GenerationOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
+        Crc32C.Compute(bytes[SegmentNumberOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
 }

@@ -82,7 +82,7 @@ internal sealed class SpareSegmentPool : IDisposable
         header.Write(bytes);
         file.Write(0, bytes);
         file.Flush();
-        _disk.RenameFile(spare, SegmentFileName.ForSegment(header.Generation));
+        _disk.RenameFile(spare, SegmentFileName.ForSegment(header.SegmentNumber));
         _disk.FlushDirectory();
         return file;
     }

@@ -88,7 +88,7 @@ public sealed partial class WriteAheadLog
             }
         }
 
-        var header = new SegmentHeader(_identity, Generation: 1, FirstRecordNumber: 1, _options.SegmentBytes);
+        var header = new SegmentHeader(_identity, SegmentNumber: 1, FirstRecordNumber: 1, _options.SegmentBytes);
         _activeSegment = new SegmentWriter(_spareSegments.ActivateSpare(header), header, SegmentHeader.Size);
     }
 

@@ -6,13 +6,13 @@ namespace Ordo.Storage;
 /// </content>
 public sealed partial class WriteAheadLog
 {
-    private ulong _corruptSegmentGeneration; // The segment that was most recently marked as corrupt.
+    private ulong _corruptSegmentNumber; // The segment that was most recently marked as corrupt.
 
     /// <summary>
     /// Whether the segment that the log is writing to is damaged. If so, the next write switches to a new segment,
     /// provided that a preallocated file is available.
     /// </summary>
-    public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptSegmentGeneration) == ActiveSegmentGeneration;
+    public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptSegmentNumber) == ActiveSegmentNumber;
 
     /// <summary>
     /// Verifies all flushed records, one chunk per iteration. It may run concurrently with the writer.
@@ -49,12 +49,12 @@ public sealed partial class WriteAheadLog
     /// <exception cref="CorruptLogException">The segment is damaged, or has been released.</exception>
     public List<ReadOnlyMemory<byte>> ReadPayloads(WalPosition first, int endOffset)
     {
-        var name = SegmentFileName.ForSegment(first.SegmentGeneration);
+        var name = SegmentFileName.ForSegment(first.SegmentNumber);
         var bytes = new byte[endOffset - first.Offset];
         uint seed;
         try
         {
-            seed = (ReadSegmentHeader(name) with { Generation = first.SegmentGeneration }).RecordChecksumSeed;
+            seed = (ReadSegmentHeader(name) with { SegmentNumber = first.SegmentNumber }).RecordChecksumSeed;
             using var file = _disk.OpenFile(name, FileAccess.Read);
             ReadOrThrowCorrupt(file, name, first.Offset, bytes);
         }
@@ -85,8 +85,8 @@ public sealed partial class WriteAheadLog
     /// <summary>Marks a segment as damaged, so that the log stops writing to it and does not recycle it.</summary>
     public void MarkSegmentCorrupt(string file)
     {
-        _ = SegmentFileName.TryParseSegment(file, out var generation);
-        Volatile.Write(ref _corruptSegmentGeneration, generation);
+        _ = SegmentFileName.TryParseSegment(file, out var segmentNumber);
+        Volatile.Write(ref _corruptSegmentNumber, segmentNumber);
     }
 
     /// <summary>
@@ -96,12 +96,12 @@ public sealed partial class WriteAheadLog
     private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
-        // Read FlushedRecordNumber before ActiveSegmentGeneration, because the writer may switch segments between the
+        // Read FlushedRecordNumber before ActiveSegmentNumber, because the writer may switch segments between the
         // two reads. With the opposite order, the scrub could look for a new segment's record in the old segment.
         Interlocked.MemoryBarrier();
-        return segment.Generation == ActiveSegmentGeneration
+        return segment.SegmentNumber == ActiveSegmentNumber
             ? flushed + 1
-            : ReadSegmentHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
+            : ReadSegmentHeader(SegmentFileName.ForSegment(segment.SegmentNumber + 1)).FirstRecordNumber;
     }
 
     private SegmentHeader ReadSegmentHeader(string name)

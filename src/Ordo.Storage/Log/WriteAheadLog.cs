@@ -49,7 +49,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The number of segments in the log, excluding spare files.</summary>
     public int SegmentCount => _closedSegments.Count + 1;
 
-    public ulong ActiveSegmentGeneration => ActiveSegment.Header.Generation;
+    public ulong ActiveSegmentNumber => ActiveSegment.Header.SegmentNumber;
 
     private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
@@ -116,7 +116,7 @@ public sealed partial class WriteAheadLog : IDisposable
         LastRecordNumber++;
         _isLastRecordEmpty = payloadBytes == 0;
         _lastRecordBytes = RecordHeader.GetTotalRecordLength(payloadBytes);
-        return new WalPosition(LastRecordNumber, ActiveSegmentGeneration, offset, offset + _lastRecordBytes);
+        return new WalPosition(LastRecordNumber, ActiveSegmentNumber, offset, offset + _lastRecordBytes);
     }
 
     /// <summary>
@@ -214,25 +214,25 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Recycles or deletes the segments whose number is below <paramref name="generation"/>, except the segment with
+    /// Recycles or deletes the segments whose number is below <paramref name="segmentNumber"/>, except the segment with
     /// the last record. A durable snapshot must already include the entries in those segments.
     /// </summary>
     /// <remarks>A crash may bring back segments that were freed shortly before.</remarks>
-    public void ReleaseSegmentsBefore(ulong generation)
+    public void ReleaseSegmentsBefore(ulong segmentNumber)
     {
         ThrowIfFailed();
         try
         {
             while (
                 _closedSegments.TryPeek(out var oldest)
-                && oldest.Header.Generation < generation
+                && oldest.Header.SegmentNumber < segmentNumber
                 && !ContainsLastRecord(oldest)
             )
             {
                 _spareSegments.RecycleOrDeleteSegment(
                     oldest.FileName,
                     oldest.Header.SegmentSizeBytes,
-                    isIntact: oldest.Header.Generation != Volatile.Read(ref _corruptSegmentGeneration)
+                    isIntact: oldest.Header.SegmentNumber != Volatile.Read(ref _corruptSegmentNumber)
                 );
                 _closedSegments.Dequeue();
             }
@@ -260,21 +260,16 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </summary>
     private bool ContainsLastRecord(LogScanner.SegmentInfo segment) =>
         ActiveSegment.Header.FirstRecordNumber > LastRecordNumber
-        && segment.Header.Generation + 1 == ActiveSegmentGeneration;
+        && segment.Header.SegmentNumber + 1 == ActiveSegmentNumber;
 
     private void RotateSegment()
     {
-        var header = new SegmentHeader(
-            _identity,
-            ActiveSegmentGeneration + 1,
-            LastRecordNumber + 1,
-            _options.SegmentBytes
-        );
+        var header = new SegmentHeader(_identity, ActiveSegmentNumber + 1, LastRecordNumber + 1, _options.SegmentBytes);
         while (PreallocateSpareSegmentChunk() is var state && state != SpareSegmentState.Ready)
         {
             if (state == SpareSegmentState.DiskFull)
             {
-                throw new DiskFullException(SegmentFileName.ForSegment(header.Generation));
+                throw new DiskFullException(SegmentFileName.ForSegment(header.SegmentNumber));
             }
         }
 
@@ -283,7 +278,7 @@ public sealed partial class WriteAheadLog : IDisposable
             var next = new SegmentWriter(_spareSegments.ActivateSpare(header), header, SegmentHeader.Size);
             ActiveSegment.File.Dispose();
             _closedSegments.Enqueue(
-                new LogScanner.SegmentInfo(SegmentFileName.ForSegment(ActiveSegmentGeneration), ActiveSegment.Header)
+                new LogScanner.SegmentInfo(SegmentFileName.ForSegment(ActiveSegmentNumber), ActiveSegment.Header)
             );
             _activeSegment = next;
         }
@@ -340,9 +335,9 @@ public sealed partial class WriteAheadLog : IDisposable
 
 /// <summary>
 /// Identifies a written record by its record number, its segment number and its range of bytes in that segment. The
-/// segment number is also called the generation.
+/// segment number is also called the segmentNumber.
 /// </summary>
-public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration, int Offset, int EndOffset);
+public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentNumber, int Offset, int EndOffset);
 
 /// <summary>A write or flush of the log failed. The content on disk is unknown, so the member must stop.</summary>
 public sealed class WalFailedException(IOException cause)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Systems.Olympics.Api;
 using Ordo.Systems.Olympics.Servers;
@@ -113,7 +114,19 @@ internal static class ServerCliCommands
         var options = new OlympicsCliOptions();
         var command = new CliCommand(name, description, $"ordo systems olympics {example}");
         options.AddTo(command);
-        command.SetRunUntilShutdownAction((parseResult, stop) => run(options, parseResult, stop));
+        command.SetRunUntilShutdownAction(
+            async (parseResult, stop) =>
+            {
+                try
+                {
+                    await run(options, parseResult, stop);
+                }
+                catch (OrdoException failure)
+                {
+                    throw new CommandException($"A request to the cluster failed: {failure.Message}");
+                }
+            }
+        );
         return command;
     }
 

@@ -97,7 +97,7 @@ internal sealed class Journal : IDisposable
 
         var remaining = _batchWriter.WrittenSpan;
         var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesEarlierRecords : ChunkFlags.None);
-        var firstSegment = WriteAndFlushChunk(ref remaining, flags).SegmentGeneration;
+        var firstSegment = WriteAndFlushChunk(ref remaining, flags).SegmentNumber;
         while (!remaining.IsEmpty)
         {
             WriteAndFlushChunk(ref remaining, flags & ~ChunkFlags.First);

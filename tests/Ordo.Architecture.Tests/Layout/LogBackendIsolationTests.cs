@@ -1,29 +1,41 @@
 using Ordo.Architecture.Tests.Purity;
+using Ordo.Server.Options;
 
 namespace Ordo.Architecture.Tests.Layout;
 
-/// <summary>Checks that no code outside the log backends depends on whether Raft or etcd is in use.</summary>
+/// <summary>Checks how little the code outside the log backends depends on whether Raft or etcd is in use.</summary>
 public sealed class LogBackendIsolationTests
 {
-    private const string EtcdNamespace = "Ordo.Server.Backends.Etcd";
-
     private static readonly Type[] ServerTypes = ProjectAssembly.Load("Ordo.Server").GetTypes();
+    private static readonly Type[] EtcdTypes = ProjectAssembly.Load("Ordo.Server.Etcd").GetTypes();
+    private static readonly Type[] MemberTypes =
+    [
+        .. ProjectAssembly.Load("Ordo.Replication").GetTypes(),
+        .. ServerTypes,
+    ];
 
+    /// <summary>The documentation of <c>StoresLogLocally</c> says why these classes need to know.</summary>
     [Fact]
-    public void Only_the_factory_uses_the_etcd_backend()
-    {
-        // EtcdBackendOptions is exempt. It only holds settings, and the configuration code outside the backend must be
-        // able to set them.
-        var users = FindUsers(ServerTypes.Where(type => type.Namespace != EtcdNamespace), used =>
-            used.Namespace == EtcdNamespace && used.Name != "EtcdBackendOptions"
+    public void Only_the_documented_classes_ask_where_the_log_is_stored() =>
+        Assert.Equal(
+            ["LifecycleMachine", "MemberHost", "MembershipRequests"],
+            MemberTypes
+                .Where(type =>
+                    ILReferenceScanner
+                        .Scan([type])
+                        .ReferencedNames.MemberNames.Any(name =>
+                            name.Contains("get_StoresLogLocally", StringComparison.Ordinal)
+                        )
+                )
+                .Select(type => GetOutermostType(type).Name)
+                .Distinct()
+                .Order(StringComparer.Ordinal)
         );
-        Assert.Equal(["MemberHostFactory"], users);
-    }
 
     [Fact]
     public void Only_the_Raft_backend_uses_the_Raft_state_machine()
     {
-        var users = FindUsers(ProjectAssembly.Load("Ordo.Replication").GetTypes().Concat(ServerTypes), used =>
+        var users = FindUsers(MemberTypes.Concat(EtcdTypes), used =>
             used.FullName is "Ordo.Raft.RaftMachine" or "Ordo.Replication.RaftLogBackend"
         );
         Assert.Equal(
@@ -33,19 +45,15 @@ public sealed class LogBackendIsolationTests
     }
 
     [Fact]
-    public void Etcd_backend_sends_no_Raft_messages()
-    {
-        var etcdTypes = ServerTypes.Where(type => type.Namespace == EtcdNamespace).ToList();
-        Assert.NotEmpty(etcdTypes);
-        Assert.Empty(FindUsers(etcdTypes, used => used.BaseType?.FullName == "Ordo.Raft.RaftMessage"));
-    }
+    public void Etcd_backend_sends_no_Raft_messages() =>
+        Assert.Empty(FindUsers(EtcdTypes, used => used.BaseType?.FullName == "Ordo.Raft.RaftMessage"));
 
     [Theory]
     [InlineData("EtcdLogBackend")]
-    [InlineData("EtcdSequencer")]
+    [InlineData("EtcdLogMachine")]
     public void Simulated_part_of_the_etcd_backend_is_pure(string typeName)
     {
-        var types = ServerTypes.Where(type => GetOutermostType(type).Name == typeName).ToList();
+        var types = EtcdTypes.Where(type => GetOutermostType(type).Name == typeName).ToList();
         Assert.NotEmpty(types);
         Assert.Empty(PurityRules.FindViolations(ILReferenceScanner.Scan(types).ReferencedNames));
     }

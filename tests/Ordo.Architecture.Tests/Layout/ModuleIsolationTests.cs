@@ -56,7 +56,32 @@ public sealed partial class ModuleIsolationTests
 
     [Fact]
     public void Only_the_composition_root_knows_the_feature_modules() =>
-        Assert.Equal(["OrdoModules"], FindUsersOfFeatures(StateMachineTypes.Where(type => !IsFeatureType(type))));
+        Assert.Equal(
+            ["OrdoModules", "PermissionPrefixes"],
+            FindUsersOfFeatures(StateMachineTypes.Where(type => !IsFeatureType(type)))
+        );
+
+    /// <summary>No check of references would notice a feature's type that is declared in the kernel.</summary>
+    [Fact]
+    public void Kernel_has_no_code_that_is_named_after_a_feature()
+    {
+        var files = Repository.EnumerateFiles(["src/Ordo.StateMachine/Kernel"], "*.cs").ToList();
+        Assert.NotEmpty(files);
+        Assert.Empty(
+            from file in files
+            from line in File.ReadLines(Repository.GetFullPath(file))
+            where FeatureWord().IsMatch(line.Split("//")[0])
+            select $"{file}: {line.Trim()}"
+        );
+    }
+
+    [Fact]
+    public void Audit_module_uses_only_the_topic_in_which_it_stores_its_records()
+    {
+        var audit = FindTypeNames(Path.Combine(ModulesDirectory, "Audit"));
+        var used = Directory.GetDirectories(ModulesDirectory).Where(module => References(audit, FindTypeNames(module)));
+        Assert.Equal(["Audit", "Topics"], used.Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
 
     [Fact]
     public void Member_knows_no_feature_module() =>
@@ -80,10 +105,10 @@ public sealed partial class ModuleIsolationTests
                 "LeaseCountdown",
                 "PublishedTree",
                 "QuotaList",
+                "RecentTreeChanges",
                 "RecordedChange",
                 "StateSweeper",
                 "TreeFeed",
-                "TreeHistory",
             ],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
@@ -124,6 +149,13 @@ public sealed partial class ModuleIsolationTests
 
     [GeneratedRegex(@"^(?:public|internal)(?: [a-z]+)+ (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
+
+    /// <summary>
+    /// Matches parts of identifiers. Locks and messages are absent, because the kernel checks the fence of every
+    /// command, and its history stores messages differently from other items.
+    /// </summary>
+    [GeneratedRegex("Consumer|Tree|Node|Year|Period|Topic|Lease|Sequence(?!Equal|Compare)|ZooKeeper")]
+    private static partial Regex FeatureWord();
 
     /// <summary>Matches the members that change a tracker, or that change a list of rows without its tracker.</summary>
     [GeneratedRegex(

@@ -4,13 +4,15 @@ namespace Ordo.Architecture.Tests.Layout;
 
 /// <summary>
 /// Checks the references between the two layers of Ordo.Server. The lower layer runs a member, and consists of the
-/// Runtime and Backends namespaces. All other code counts as a front end, such as the HTTP API.
+/// Runtime, Backends and Etcd namespaces. All other code counts as a front end, such as the HTTP API.
 /// </summary>
 public sealed class ServerLayerTests
 {
     private static readonly Type[] ServerTypes =
     [
-        .. ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => IsInNamespace(type, "Ordo.Server")),
+        .. new[] { "Ordo.Server", "Ordo.Server.Etcd", "Ordo.Server.ZooKeeper" }
+            .SelectMany(project => ProjectAssembly.Load(project).GetTypes())
+            .Where(type => IsInNamespace(type, "Ordo.Server")),
     ];
 
     [Fact]
@@ -19,8 +21,12 @@ public sealed class ServerLayerTests
         var used = ILReferenceScanner.Scan(ServerTypes.Where(IsRuntimeOrBackend)).ReferencedTypes;
         Assert.Contains(used, type => IsInNamespace(type, "Ordo.Raft"));
 
-        // The event loop and the peer port are subject to flow control too.
-        var others = used.Where(type => !IsInNamespace(type, "Ordo.Server.FlowControl"));
+        // Both layers share the settings. The event loop and the peer port are subject to flow control too.
+        var others = used.Where(type =>
+            !IsInNamespace(type, "Ordo.Server.Options")
+            && !IsInNamespace(type, "Ordo.Server.FlowControl")
+            && type.Name != "ServerStartException"
+        );
         Assert.DoesNotContain(others, type => IsInNamespace(type, "Ordo.Server") && !IsRuntimeOrBackend(type));
     }
 
@@ -81,7 +87,9 @@ public sealed class ServerLayerTests
                 && (type.Name.EndsWith("Routes", StringComparison.Ordinal) || type.Name == "MessageEventStream");
 
     private static bool IsRuntimeOrBackend(Type type) =>
-        IsInNamespace(type, "Ordo.Server.Runtime") || IsInNamespace(type, "Ordo.Server.Backends");
+        IsInNamespace(type, "Ordo.Server.Runtime")
+        || IsInNamespace(type, "Ordo.Server.Backends")
+        || IsInNamespace(type, "Ordo.Server.Etcd");
 
     private static bool IsInNamespace(Type type, string name) =>
         $"{type.Namespace}.".StartsWith($"{name}.", StringComparison.Ordinal);

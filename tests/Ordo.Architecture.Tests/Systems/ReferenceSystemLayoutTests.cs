@@ -27,6 +27,22 @@ public sealed class ReferenceSystemLayoutTests
         });
     }
 
+    /// <summary>The other nine systems implement their own algorithms, and need no Ordo cluster.</summary>
+    [Fact]
+    public void Only_Olympics_uses_the_client_and_the_server()
+    {
+        var users = SystemsAssembly
+            .GetTypes()
+            .Where(type =>
+                ILReferenceScanner
+                    .Scan([type])
+                    .ReferencedTypes.Any(used =>
+                        used.Assembly.GetName().Name is "Ordo.Client" or "Ordo.Protocol" or "Ordo.Server"
+                    )
+            );
+        Assert.Equal(["Ordo.Systems.Olympics"], users.Select(FindSystem).Distinct());
+    }
+
     [Fact]
     public void Every_Core_folder_is_pure() =>
         Assert.All(Namespaces, system =>

@@ -17,9 +17,9 @@ public sealed class InitializationTests : IDisposable
         PeerHandshakeTimeout = TimeSpan.Zero,
     };
 
-    private readonly Dictionary<int, MemberLifecycle> _members = [];
+    private readonly Dictionary<int, LifecycleMachine> _members = [];
     private readonly Dictionary<int, MemberDirectory> _directories = [];
-    private readonly List<(MemberLifecycle Sender, LifecycleEffect.ProbePeer Probe)> _probes = [];
+    private readonly List<(LifecycleMachine Sender, LifecycleEffect.ProbePeer Probe)> _probes = [];
     private readonly List<InitializationResult> _results = [];
     private Instant _now;
 
@@ -137,7 +137,7 @@ public sealed class InitializationTests : IDisposable
     [Fact]
     public void Pending_requests_are_limited_and_end_at_shutdown()
     {
-        for (var i = 0; i <= MemberLifecycle.MaxPendingInitializations; i++)
+        for (var i = 0; i <= LifecycleMachine.MaxPendingInitializations; i++)
         {
             Begin(1);
         }
@@ -145,7 +145,7 @@ public sealed class InitializationTests : IDisposable
         Assert.Single(_results);
         _members[1].BeginShutdown(_now);
         Assert.Equal(
-            MemberLifecycle.MaxPendingInitializations + 1,
+            LifecycleMachine.MaxPendingInitializations + 1,
             _results.Count(result => result.Outcome == Unavailable)
         );
     }
@@ -280,7 +280,7 @@ public sealed class InitializationTests : IDisposable
     {
         _directories.GetValueOrDefault(id)?.Dispose();
         _directories[id] = MemberDirectory.Open(disk ?? _directories[id].Disk, "data", new MemberId(id), Environment);
-        _members[id] = new MemberLifecycle(options ?? Defaults, _directories[id], Environment);
+        _members[id] = new LifecycleMachine(options ?? Defaults, _directories[id], Environment);
         _members[id].Start(_now);
     }
 

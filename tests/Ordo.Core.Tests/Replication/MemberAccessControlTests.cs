@@ -132,7 +132,7 @@ public sealed class MemberAccessControlTests
     [Fact]
     public void Replay_after_a_reload_does_not_bring_back_a_deleted_user()
     {
-        var (follower, progress) = (_cluster.FirstFollowerId, new MemberProgress());
+        var (follower, progress) = (_cluster.FirstFollowerId, new PublishedProgress());
         GrantAdmin("fired");
         _cluster.RunFor(100);
         _cluster.EnqueueInput(follower, new SnapshotDueInput(IsImmediate: true));

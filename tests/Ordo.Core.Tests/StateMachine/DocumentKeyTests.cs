@@ -39,7 +39,7 @@ public sealed class DocumentKeyTests
 
         _driver.ClusterTimeMs++;
 
-        var reused = new ReusedIdempotencyKey(first.Ids.KeyExpiresAtMs, "INV-2026-1");
+        var reused = new ReusedIdempotencyKey(first.Ids.KeyRetentionEndsAtMs, "INV-2026-1");
         Assert.Equal(reused, Issue("order-1", March.AddDays(1)).Payload);
         Assert.Equal(reused, Issue("order-1", March.AddDays(-1)).Payload);
         Assert.Equal(reused, Issue("order-1", March.AddYears(1)).Payload);
@@ -74,7 +74,7 @@ public sealed class DocumentKeyTests
 
         Assert.True(sequences.TryGetIdempotencyKeyInfo("invoices", "order-2", _driver.ClusterTimeMs, out var info));
         Assert.Equal(["INV-2026-2", "INV-2026-3"], info.NumberTemplate!.FormatRange(info.FirstId, info.LastId));
-        Assert.Equal(ids.KeyExpiresAtMs, info.ExpiresAtMs);
+        Assert.Equal(ids.KeyRetentionEndsAtMs, info.ExpiresAtMs);
         Assert.False(sequences.TryGetIdempotencyKeyInfo("invoices", "order-3", _driver.ClusterTimeMs, out _));
     }
 
@@ -116,7 +116,7 @@ public sealed class DocumentKeyTests
         var usage = _driver.State.Quotas.GetUsage(QuotaResource.Keys);
         _driver.Apply(new SetKeyRetentionCommand("tickets", 1000));
 
-        Assert.Equal(_driver.ClusterTimeMs + 1000, _driver.NextIds("tickets", key: "new").Ids.KeyExpiresAtMs);
+        Assert.Equal(_driver.ClusterTimeMs + 1000, _driver.NextIds("tickets", key: "new").Ids.KeyRetentionEndsAtMs);
         _driver.ClusterTimeMs += 1000 + (1000 / 8);
 
         Assert.True(_driver.NextIds("tickets", key: "old").IsReplayed);

@@ -15,7 +15,7 @@ public sealed class HistoryLayerTests
     [Fact]
     public void Compaction_keeps_a_key_until_it_expires()
     {
-        var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyRetentionEndsAtMs;
         _driver.ClusterTimeMs = expiresAtMs - 1;
         _driver.NextIds();
 

@@ -16,7 +16,7 @@ public sealed class HistoryTests
     {
         var trim = new TrimRegisterCommand("r", "2026");
         Require(Issue(2025));
-        var expiresAtMs = Require(Issue(2026, "k")).Ids.KeyExpiresAtMs;
+        var expiresAtMs = Require(Issue(2026, "k")).Ids.KeyRetentionEndsAtMs;
         Require(new ClosePeriodCommand("r", "2026"));
         Assert.Equal(new RetainedPeriod("2025", 0), Require(trim, CommandStatus.PeriodNotClosed).Payload);
 

@@ -33,7 +33,7 @@ public sealed class IdempotencyKeyTests
         var otherCreate = _driver.NextIds(count: 3, create: false, key: "k");
 
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.Ids.KeyExpiresAtMs),
+            (CommandStatus.IdempotencyKeyReused, first.Ids.KeyRetentionEndsAtMs),
             (otherCount.Status, otherCount.GetPayload<ReusedIdempotencyKey>().ExpiresAtMs)
         );
         Assert.Equal(CommandStatus.IdempotencyKeyReused, otherCreate.Status);
@@ -52,7 +52,7 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Key_expires_after_exactly_7_days_of_cluster_time()
     {
-        var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyRetentionEndsAtMs;
         Assert.Equal(_driver.ClusterTimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
 
         _driver.ClusterTimeMs = expiresAtMs - 1;
@@ -78,9 +78,9 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Changed_retention_applies_only_to_new_keys()
     {
-        var earlierExpiryMs = _driver.NextIds(key: "before").Ids.KeyExpiresAtMs;
+        var earlierExpiryMs = _driver.NextIds(key: "before").Ids.KeyRetentionEndsAtMs;
         var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateMachineDriver.DayMs));
-        var laterExpiryMs = _driver.NextIds(key: "after").Ids.KeyExpiresAtMs;
+        var laterExpiryMs = _driver.NextIds(key: "after").Ids.KeyRetentionEndsAtMs;
 
         Assert.Equal(
             (CommandStatus.Ok, 1, 1, 1, 30 * StateMachineDriver.DayMs),
@@ -121,7 +121,7 @@ public sealed class IdempotencyKeyTests
     public void Result_of_a_key_can_be_read_until_it_expires()
     {
         _driver.Apply(new CreateSequenceCommand("a", StartId: 10, Step: 5));
-        var expiresAtMs = _driver.NextIds(count: 3, key: "k").Ids.KeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(count: 3, key: "k").Ids.KeyRetentionEndsAtMs;
 
         Assert.True(
             _driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out var info)
@@ -203,7 +203,7 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Raising_the_retention_revives_no_key()
     {
-        _driver.ClusterTimeMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
+        _driver.ClusterTimeMs = _driver.NextIds(key: "k").Ids.KeyRetentionEndsAtMs;
         _driver.Apply(new SetKeyRetentionCommand("a", IdempotencyKeyRules.MaxRetentionMs));
 
         Assert.False(_driver.NextIds(key: "k").IsReplayed);

@@ -46,7 +46,7 @@ public sealed class InconsistentSnapshotTests
         ["empty series"] = Registers(Yearly, SeriesFormat, Series with { Name = "" }),
         ["period is repeated"] = Registers(Yearly, Format, Used, Used),
         ["period begins in midyear"] = Registers(Yearly, Format, Unused with { Key = new(Day.AddDays(1), "") }),
-        ["key expiry out of range"] = Registers(Yearly, Format, Used with { KeysExpireAtMs = long.MaxValue }),
+        ["key expiry out of range"] = Registers(Yearly, Format, Used with { KeyRetentionEndsAtMs = long.MaxValue }),
         ["budget out of range"] = Budget(MemoryBudget.MaxBytes + 1),
         ["numbers without a series"] = Registers(Yearly, SeriesFormat, Used),
         ["first number without a date"] = Registers(Yearly, Format, Used with { FirstNumberDate = default }),

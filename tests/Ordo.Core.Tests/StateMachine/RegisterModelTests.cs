@@ -48,7 +48,7 @@ public sealed class RegisterModelTests
         public bool IsTrimmed { get; set; }
     }
 
-    private sealed record Request(List<Number> Numbers, long KeyExpiresAtMs)
+    private sealed record Request(List<Number> Numbers, long KeyRetentionEndsAtMs)
     {
         public Number First => Numbers[0];
 
@@ -168,14 +168,14 @@ public sealed class RegisterModelTests
         private void VerifyRetry(IssueNumbersCommand command, Request request, CommandResult result)
         {
             var (first, date) = (request.First, command.DocumentDate);
-            var isInRetention = _driver.ClusterTimeMs < request.KeyExpiresAtMs;
+            var isInRetention = _driver.ClusterTimeMs < request.KeyRetentionEndsAtMs;
             var hasSameFields = command.Count == request.Numbers.Count && command.Series == first.Series;
             var hasFittingDate = _isChronological
                 ? date <= first.Date && GetYear(date) == first.Year
                 : date == first.Date;
             if (!hasSameFields || !(isInRetention || hasFittingDate))
             {
-                Assert.Equal(new ReusedIdempotencyKey(request.KeyExpiresAtMs, first.Text).ToResult(), result);
+                Assert.Equal(new ReusedIdempotencyKey(request.KeyRetentionEndsAtMs, first.Text).ToResult(), result);
                 Cover(Situation.OtherDateAfterRetention, hasSameFields);
                 return;
             }
@@ -265,7 +265,7 @@ public sealed class RegisterModelTests
                 if (
                     isOpen
                     || _lastRequestByKey.Values.Any(request =>
-                        request.First.Year == year && request.KeyExpiresAtMs > _driver.ClusterTimeMs
+                        request.First.Year == year && request.KeyRetentionEndsAtMs > _driver.ClusterTimeMs
                     )
                 )
                 {
@@ -441,7 +441,10 @@ public sealed class RegisterModelTests
         {
             var template = ids.Template!;
             Assert.Equal(expected.Numbers.Select(number => number.Text), template.FormatRange(ids.FirstId, ids.LastId));
-            Assert.Equal((expected.First.Date, expected.KeyExpiresAtMs), (template.DocumentDate, ids.KeyExpiresAtMs));
+            Assert.Equal(
+                (expected.First.Date, expected.KeyRetentionEndsAtMs),
+                (template.DocumentDate, ids.KeyRetentionEndsAtMs)
+            );
         }
 
         private static int GetYear(DateOnly date) => date.Month >= 7 ? date.Year : date.Year - 1;

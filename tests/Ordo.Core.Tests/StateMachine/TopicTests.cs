@@ -159,9 +159,9 @@ public sealed class TopicTests
         Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, _topicDriver.PublishTo("t", "k", "a", "b"));
         Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
 
-        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyExpiresAtMs - 1;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyRetentionEndsAtMs - 1;
         Assert.True(_topicDriver.PublishTo("t", "k", "a", "b").IsReplayed);
-        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyExpiresAtMs;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyRetentionEndsAtMs;
         Assert.Equal((4, 5), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
     }
 
@@ -170,7 +170,7 @@ public sealed class TopicTests
     {
         var first = _topicDriver.PublishTo("t", "k", "a");
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.Offsets.KeyExpiresAtMs),
+            (CommandStatus.IdempotencyKeyReused, first.Offsets.KeyRetentionEndsAtMs),
             (
                 _topicDriver.PublishTo("t", "k", "b").Status,
                 _topicDriver.PublishTo("t", "k", "a", "a").GetPayload<ReusedIdempotencyKey>().ExpiresAtMs

@@ -7,7 +7,7 @@ public sealed class ImpossibleHeaderTests
 {
     private static readonly SegmentHeader Header = new(
         WalTestHelpers.SampleStorageIdentity,
-        Generation: 1,
+        SegmentNumber: 1,
         FirstRecordNumber: 1,
         SegmentSizeBytes: 512
     );

@@ -85,6 +85,33 @@ public sealed class NuGetPackageTests : IDisposable
         Assert.Contains(build.OutputLines, line => line.Contains("error CS0234", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("Ordo.Server.Etcd", "AddEtcdBackend()")]
+    [InlineData("Ordo.Server.ZooKeeper", "AddZooKeeperFrontEnd().ZooKeeperPort = int.Parse(args[0])")]
+    public async Task Optional_package_is_added_with_one_call(string package, string call)
+    {
+        var program = $$"""
+            using Microsoft.Extensions.DependencyInjection;
+            using Microsoft.Extensions.Hosting;
+            using Ordo.Client;
+
+            var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development" });
+            using var host = builder.AddOrdoMember(options => options.{{call}}).Build();
+            await host.StartAsync();
+            Console.WriteLine(await host.Services.GetRequiredService<IOrdoClient>().GetSequence("tickets").NextAsync());
+            await host.StopAsync();
+            """;
+        await PackNuGetPackagesAsync();
+        var folder = CreateProjectReferencingPackage(package);
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), program, TestCancellationToken);
+        await RunDotnetAsync(folder, ["build", "-o", _folder["built"]]);
+
+        var port = $"{TestPortAllocator.AllocateTcp()}";
+        var result = await TestChildProcess.RunAsync(folder, Path.Combine(_folder["built"], "App"), [port]);
+
+        Assert.Equal(["1"], result.AssertSuccess());
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private async Task PackNuGetPackagesAsync()

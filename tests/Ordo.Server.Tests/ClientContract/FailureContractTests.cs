@@ -122,7 +122,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         await _clients.RestartMemberAsync();
         var after = _clients.GetClient(transport).GetSequence("orders");
         var retried = await after.NextRangeAsync(2, "k", TestCancellationToken);
-        Assert.Equal((keyed, true, keyed.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
+        Assert.Equal((keyed, true, keyed.KeyRetentionEndsAt), (retried, retried.Replayed, retried.KeyRetentionEndsAt));
         Assert.Equal(12, await after.NextAsync(TestCancellationToken));
         Assert.True(await after.DeleteAsync(TestCancellationToken));
     }

@@ -219,7 +219,10 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var retry = await north.NextNumberAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
         Assert.Equal(("N-26Q4-1", "N"), (first.Number, first.Series));
         Assert.Equal((first, first.GetHashCode()), (retry, retry.GetHashCode()));
-        Assert.Equal((false, true, first.KeyExpiresAt), (first.Replayed, retry.Replayed, retry.KeyExpiresAt));
+        Assert.Equal(
+            (false, true, first.KeyRetentionEndsAt),
+            (first.Replayed, retry.Replayed, retry.KeyRetentionEndsAt)
+        );
         var key = await receipts.GetIdempotencyKeyAsync("order", cancellationToken: token);
         Assert.Equal((first, false), (Assert.Single(key!.Numbers), key.Voided));
 

@@ -46,7 +46,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
         var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
         Assert.Equal((1, 1, true), (first.First, retry.First, retry.Replayed));
-        Assert.NotNull(first.KeyExpiresAt);
+        Assert.NotNull(first.KeyRetentionEndsAt);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.PublishAsync([new("b"u8.ToArray())], "k", cancellationToken: TestCancellationToken)
         );

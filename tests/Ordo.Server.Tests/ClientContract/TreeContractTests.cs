@@ -229,7 +229,7 @@ public sealed class TreeContractTests(ClientContractFixture clients) : IClassFix
             client,
             root,
             transactions: 11,
-            changesEach: TreeHistory.MaxBytes / LongNameLength / 10
+            changesEach: RecentTreeChanges.MaxBytes / LongNameLength / 10
         );
         foreach (var position in new long?[] { start, null, long.MaxValue })
         {

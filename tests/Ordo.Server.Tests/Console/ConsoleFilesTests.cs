@@ -9,7 +9,7 @@ public sealed class ConsoleFilesTests(SingleMemberFixture member) : IClassFixtur
     [Fact]
     public async Task All_files_and_an_hour_of_chart_data_are_at_most_300_kB()
     {
-        long bytes = MetricsHistoryTests.MaxResponseBytes;
+        long bytes = RecentMetricsTests.MaxResponseBytes;
         var names = typeof(ConsoleFiles).Assembly.GetManifestResourceNames();
         Assert.Contains("console/views/tree.js", names);
         foreach (var name in names.Where(name => name.StartsWith("console/", StringComparison.Ordinal)))

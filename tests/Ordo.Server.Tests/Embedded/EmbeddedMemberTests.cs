@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
+using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Hosting;
@@ -28,7 +29,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(new IdRange(2, 4), await orders.NextRangeAsync(3, TestCancellationToken));
         var keyedIds = await orders.NextRangeAsync(2, "order-1", TestCancellationToken);
         Assert.Equal((5, 6, false), (keyedIds.First, keyedIds.Last, keyedIds.Replayed));
-        Assert.NotNull(keyedIds.KeyExpiresAt);
+        Assert.NotNull(keyedIds.KeyRetentionEndsAt);
         await host.StopAsync(TestCancellationToken);
         Assert.Contains(
             "stopping",
@@ -44,7 +45,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var restartedHost = await _embeddedHostHarness.StartHostAsync();
         var restartedOrders = EmbeddedHostHarness.GetOrdoClient(restartedHost).GetSequence("orders");
         var retried = await restartedOrders.NextRangeAsync(2, "order-1", TestCancellationToken);
-        Assert.Equal((keyedIds, true, keyedIds.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
+        Assert.Equal(
+            (keyedIds, true, keyedIds.KeyRetentionEndsAt),
+            (retried, retried.Replayed, retried.KeyRetentionEndsAt)
+        );
         Assert.Equal(7, await restartedOrders.NextAsync(TestCancellationToken));
         var client = EmbeddedHostHarness.GetOrdoClient(restartedHost);
         Assert.Equal("", Assert.Single((await client.GetClusterAsync(TestCancellationToken)).Members).Address);
@@ -236,9 +240,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var (disk, log) = (new MemoryDisk(), new FakeLoggerProvider());
         var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
         {
-            services.AddSingleton<MemberHostOpener>(
-                (options, loggers) => MemberHost.Open(MemberHostFactory.ToHostOptions(options), loggers, disk)
-            );
+            services.AddSingleton<MemberHostOpener>((options, loggers) => MemberHost.Open(options, loggers, disk));
             services.AddLogging(logging => logging.AddProvider(log));
         });
         var stopping = new TaskCompletionSource();

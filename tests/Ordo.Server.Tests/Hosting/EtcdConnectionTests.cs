@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Etcd;
+using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -14,7 +15,7 @@ public sealed class EtcdConnectionTests
     {
         using var frozen = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
         frozen.Start();
-        var options = new EtcdBackendOptions { Servers = [$"localhost:{((IPEndPoint)frozen.LocalEndpoint).Port}"] };
+        var options = new EtcdOptions { Servers = [$"localhost:{((IPEndPoint)frozen.LocalEndpoint).Port}"] };
         var health = new EtcdHealthTracker(default, _ => { }, NullLogger.Instance);
         using var etcd = new EtcdConnection(
             options,

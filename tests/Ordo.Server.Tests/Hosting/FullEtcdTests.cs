@@ -1,6 +1,7 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Etcd;
 using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;
@@ -85,8 +86,8 @@ public sealed class FullEtcdTests
                 Clock = _clock,
                 DiscoveryPeriod = TimeSpan.Zero,
                 LogBackendName = "etcd",
-                EtcdOptions = new EtcdBackendOptions { Servers = etcd.ClientEndpoints, MaxDatabaseBytes = MaxBytes },
-            },
+                EtcdOptions = new EtcdOptions { Servers = etcd.ClientEndpoints, MaxDatabaseBytes = MaxBytes },
+            }.AddEtcdBackend(),
             NullLoggerFactory.Instance
         );
 }

@@ -38,6 +38,9 @@ public sealed class LostResponseTests
         var issued = await pending;
         Assert.Equal((2, false), (issued.First, issued.Replayed));
         var retried = await invoices.NextRangeAsync(1, "order-1", TestCancellationToken);
-        Assert.Equal((issued, true, issued.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
+        Assert.Equal(
+            (issued, true, issued.KeyRetentionEndsAt),
+            (retried, retried.Replayed, retried.KeyRetentionEndsAt)
+        );
     }
 }

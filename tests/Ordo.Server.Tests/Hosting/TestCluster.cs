@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
@@ -90,7 +91,7 @@ internal sealed class TestCluster : IAsyncDisposable
                     : TimeSpan.FromMilliseconds(1500),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(10),
                 RequestDeadline = TimeSpan.FromMinutes(1),
-            }
+            }.AddZooKeeperFrontEnd()
         );
 
     public OrdoServer BuildUnstartedMember(int id) => OrdoServer.Build(GetMemberOptions(id), LoggerFactory);

@@ -23,7 +23,7 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
         var issued = await _api.PostAsync("/v1/sequences/keys/next?count=2", ("Idempotency-Key", key));
         var found = await _api.GetAsync($"/v1/sequences/keys/keys/{encodedKey}");
         Assert.Equal(HttpStatusCode.OK, found.Status);
-        foreach (var field in new[] { "name", "first", "last", "keyExpiresAt" })
+        foreach (var field in new[] { "name", "first", "last", "keyRetentionEndsAt" })
         {
             Assert.Equal(issued.BodyJson[field]!.ToJsonString(), found.BodyJson[field]!.ToJsonString());
         }

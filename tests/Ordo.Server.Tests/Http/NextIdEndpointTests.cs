@@ -99,9 +99,9 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     {
         await _api.PutAsync("/v1/sequences/short", """{"keyRetention":"1m"}""");
         var response = await _api.PostAsync("/v1/sequences/short/next", (IdempotencyKeyHeaderName, "k"));
-        var expires = DateTimeOffset.Parse((string)response.BodyJson["keyExpiresAt"]!);
+        var expires = DateTimeOffset.Parse((string)response.BodyJson["keyRetentionEndsAt"]!);
         Assert.Equal(member.Clock.GetUtcNow().AddMinutes(1), expires);
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$", (string?)response.BodyJson["keyExpiresAt"]);
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$", (string?)response.BodyJson["keyRetentionEndsAt"]);
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             """{"count":3,"mustExist":false,"idempotencyKey":"order-17"}"""
         );
         Assert.StartsWith(
-            """{"name":"said","first":5,"last":7,"keyExpiresAt":""",
+            """{"name":"said","first":5,"last":7,"keyRetentionEndsAt":""",
             first.BodyText,
             StringComparison.Ordinal
         );

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Etcd;
 using Ordo.Server.Runtime;
 using Ordo.Simulation;
 using Ordo.StateMachine;

@@ -2,6 +2,7 @@ using System.Net;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using MemberRole = Ordo.Protocol.V1.MemberRole;
 
@@ -72,7 +73,7 @@ public sealed class ClusterStatusTests
         };
         var configured = Enumerable
             .Range(1, 3)
-            .Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}"))
+            .Select(id => new ClusterFileMember(id, "x", ApiPort: id, PeerPort: id, "data"))
             .ToList();
         return ClusterStatus.Create(
             localInfo.Configuration,

@@ -4,6 +4,7 @@ using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Server.Tests.Runtime;
 

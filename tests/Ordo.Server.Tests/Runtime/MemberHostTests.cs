@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
@@ -568,16 +569,16 @@ public sealed class MemberHostTests : IDisposable
     }
 
     /// <summary>Creates the options of member 1. The peer addresses are unreachable.</summary>
-    private MemberHostOptions CreateHostOptions(int members) =>
+    private OrdoMemberOptions CreateHostOptions(int members) =>
         new()
         {
-            SelfId = 1,
+            MemberId = 1,
             Clock = _clock,
             Members =
             [
                 .. Enumerable
                     .Range(1, members)
-                    .Select(id => new ConfiguredMember(id, new DnsEndPoint("127.0.0.1", 1), $"127.0.0.1:{id}")),
+                    .Select(id => new ClusterFileMember(id, "127.0.0.1", ApiPort: id, PeerPort: 1, "data")),
             ],
             DataDirectory = "data",
         };

@@ -44,10 +44,13 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     {
         await OrdersSequence.CreateAsync(new() { KeyRetention = TimeSpan.FromHours(1) }, TestCancellationToken);
         var issued = await OrdersSequence.NextRangeAsync(1, "k", TestCancellationToken);
-        Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyExpiresAt);
+        Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyRetentionEndsAt);
         _member.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
         var retried = await OrdersSequence.NextRangeAsync(1, "k", TestCancellationToken);
-        Assert.Equal((issued, true, issued.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
+        Assert.Equal(
+            (issued, true, issued.KeyRetentionEndsAt),
+            (retried, retried.Replayed, retried.KeyRetentionEndsAt)
+        );
         _member.AdvanceTime(TimeSpan.FromMilliseconds(1));
         Assert.Equal(2, await OrdersSequence.NextAsync("k", TestCancellationToken));
     }
@@ -59,7 +62,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
         await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = clock });
         Assert.Equal(
             clock.GetUtcNow().AddDays(7),
-            (await ordo.Client.GetSequence("a").NextRangeAsync(1, "k", TestCancellationToken)).KeyExpiresAt
+            (await ordo.Client.GetSequence("a").NextRangeAsync(1, "k", TestCancellationToken)).KeyRetentionEndsAt
         );
         Assert.Throws<InvalidOperationException>(() => ordo.AdvanceTime(TimeSpan.Zero));
         Assert.Throws<ArgumentOutOfRangeException>(() => _member.AdvanceTime(TimeSpan.FromTicks(-1)));

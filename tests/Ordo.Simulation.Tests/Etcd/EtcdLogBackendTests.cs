@@ -4,7 +4,7 @@ using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Storage;
 
-namespace Ordo.Server.Backends.Etcd.Tests;
+namespace Ordo.Server.Etcd.Tests;
 
 /// <summary>Tests a backend whose member has applied only one of three committed entries.</summary>
 public sealed class EtcdLogBackendTests

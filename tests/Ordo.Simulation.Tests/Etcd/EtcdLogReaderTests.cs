@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Primitives;
 
-namespace Ordo.Server.Backends.Etcd.Tests;
+namespace Ordo.Server.Etcd.Tests;
 
 public sealed class EtcdLogReaderTests
 {

@@ -2,7 +2,7 @@ using System.Text;
 using Ordo.Primitives;
 using Ordo.Replication;
 
-namespace Ordo.Server.Backends.Etcd.Tests;
+namespace Ordo.Server.Etcd.Tests;
 
 /// <summary>Tests that the etcd backend gives up neither its log nor idempotency keys too early.</summary>
 public sealed class EtcdRetentionTests

@@ -1,7 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Simulation;
 
-namespace Ordo.Server.Backends.Etcd.Tests;
+namespace Ordo.Server.Etcd.Tests;
 
 /// <summary>Runs the etcd backend with the same simulated clients and checkers as the Raft backend.</summary>
 [Tier(TestTier.Integration)]

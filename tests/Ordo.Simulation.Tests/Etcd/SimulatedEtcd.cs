@@ -3,7 +3,7 @@ using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Simulation;
 
-namespace Ordo.Server.Backends.Etcd.Tests;
+namespace Ordo.Server.Etcd.Tests;
 
 /// <summary>A simulated etcd cluster that stores keys and sometimes loses its quorum.</summary>
 internal sealed class SimulatedEtcd : ISimulatedLogBackend
@@ -155,14 +155,14 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _memberProcess;
-        private readonly EtcdSequencer _sequencer;
+        private readonly EtcdLogMachine _sequencer;
         private long _lastWatchedRevision;
         private LogBackendHealth? _reportedHealth;
 
         public MemberBackendConnection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _memberProcess) = (etcd, process);
-            _sequencer = new EtcdSequencer(process.MemberIdWithGeneration, recovered);
+            _sequencer = new EtcdLogMachine(process.MemberIdWithGeneration, recovered);
             _lastWatchedRevision = _sequencer.LastBatchRevision - 1;
             _etcd.SimulateRequestWithRetries(process, RegisterMember);
         }

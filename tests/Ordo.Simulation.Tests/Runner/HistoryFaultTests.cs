@@ -1,4 +1,4 @@
-using Ordo.Server.Backends.Etcd.Tests;
+using Ordo.Server.Etcd.Tests;
 
 namespace Ordo.Simulation.Tests.Runner;
 

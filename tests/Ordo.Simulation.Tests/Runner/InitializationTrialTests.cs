@@ -1,5 +1,5 @@
 using Ordo.Primitives;
-using Ordo.Server.Backends.Etcd.Tests;
+using Ordo.Server.Etcd.Tests;
 
 namespace Ordo.Simulation.Tests.Runner;
 

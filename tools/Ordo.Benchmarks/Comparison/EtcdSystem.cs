@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Etcd;
 using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;

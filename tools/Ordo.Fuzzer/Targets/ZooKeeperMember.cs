@@ -32,13 +32,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             DataDirectory = DataDirectory,
             Members = [new(1, "localhost", ApiPort: 1, PeerPort: 0, DataDirectory)],
         };
-        var hostOptions = new MemberHostOptions
-        {
-            SelfId = 1,
-            Members = [new ConfiguredMember(1, new DnsEndPoint("localhost", 0), "localhost:1")],
-            DataDirectory = DataDirectory,
-        };
-        _host = MemberHost.Open(hostOptions, NullLoggerFactory.Instance, new MemoryDisk());
+        _host = MemberHost.Open(options, NullLoggerFactory.Instance, new MemoryDisk());
         _jwts = new JwtVerifier(() => [], new IssuerClient("", "").FetchKeysAsync, _host.Clock, NullLogger.Instance);
         var authenticator = new Authenticator(_host, firstAdminToken: "", Timeout, _throttle, _jwts);
         _server = new ZooKeeperServer(

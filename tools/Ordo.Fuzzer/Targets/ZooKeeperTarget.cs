@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Ordo.Server.Options;
 using Ordo.Server.ZooKeeper;
 using Ordo.StateMachine;
 
@@ -62,7 +63,7 @@ internal sealed class ZooKeeperTarget : AsyncFuzzTarget
 
         return sessions
             .Select(requests => FuzzInput.Join([connect, .. requests]))
-            .Concat(FourLetterCommands.Names.Select(Encoding.ASCII.GetBytes));
+            .Concat(FourLetterCommandListAttribute.Names.Select(Encoding.ASCII.GetBytes));
     }
 
     protected override async Task<bool> ExecuteAsync(byte[] input)

@@ -60,9 +60,9 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             case TrimRegisterCommand trim:
                 foreach (var key in register.GetKeysThrough(trim.ThroughPeriodName).Where(key => !key.IsTrimmed))
                 {
-                    if (nowMs < key.Ids.KeyExpiresAtMs)
+                    if (nowMs < key.Ids.KeyRetentionEndsAtMs)
                     {
-                        throw CreateViolation(execution, $"a key is retained until {key.Ids.KeyExpiresAtMs}");
+                        throw CreateViolation(execution, $"a key is retained until {key.Ids.KeyRetentionEndsAtMs}");
                     }
 
                     key.IsTrimmed = true;
@@ -99,7 +99,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
         if (result is { Status: CommandStatus.Ok, IsReplayed: false })
         {
-            if (result.Ids.KeyExpiresAtMs != nowMs + register.RetentionMs)
+            if (result.Ids.KeyRetentionEndsAtMs != nowMs + register.RetentionMs)
             {
                 throw CreateViolation(execution, $"the retention ends at {nowMs + register.RetentionMs}");
             }
@@ -123,13 +123,13 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             {
                 Replay = ReplaySource.IdempotencyKey,
             }
-            : new ReusedIdempotencyKey(key.Ids.KeyExpiresAtMs, number).ToResult();
+            : new ReusedIdempotencyKey(key.Ids.KeyRetentionEndsAtMs, number).ToResult();
         if (execution.Result != expected)
         {
             throw CreateViolation(execution, $"its key belongs to {number}, so the result must be {expected}");
         }
 
-        counters.DocumentRetriesAfterRetention += nowMs >= key.Ids.KeyExpiresAtMs ? 1 : 0;
+        counters.DocumentRetriesAfterRetention += nowMs >= key.Ids.KeyRetentionEndsAtMs ? 1 : 0;
     }
 
     private static bool IsRejectedBeforeExecution(in CommandResult result) =>
@@ -176,7 +176,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             return issue.Count == key.Ids.LastId - key.Ids.FirstId + 1
                 && issue.Series == key.Series
                 && (issue.Reference is null || key.Reference is null || issue.Reference == key.Reference)
-                && (nowMs < key.Ids.KeyExpiresAtMs || couldGetSameDate);
+                && (nowMs < key.Ids.KeyRetentionEndsAtMs || couldGetSameDate);
         }
 
         public void MarkVoided(VoidedNumber voided)

@@ -8,7 +8,7 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One process of a member. Like the server's runtime, it drives the production <see cref="MemberLifecycle"/> and
+/// One process of a member. Like the server's runtime, it drives the production <see cref="LifecycleMachine"/> and
 /// <see cref="Replication.Member"/>, but with the simulated disk, network and clock.
 /// </summary>
 internal sealed class MemberProcess
@@ -30,7 +30,7 @@ internal sealed class MemberProcess
     private List<MemberInput> _inbox = [];
     private List<MemberInput> _stepInputs = [];
     private MemberDirectory? _directory;
-    private MemberLifecycle? _lifecycle;
+    private LifecycleMachine? _lifecycle;
     private MemberStorage? _storage;
     private SimulatedLogWorker? _logWorker;
     private SimulatedSnapshotWorker? _snapshotWorker;
@@ -65,7 +65,7 @@ internal sealed class MemberProcess
     /// <summary>The identity of the data directory.</summary>
     public DirectoryIdentity Identity => Lifecycle.Status.Identity;
 
-    /// <summary>The member, or null until <see cref="MemberLifecycle"/> has started it.</summary>
+    /// <summary>The member, or null until <see cref="LifecycleMachine"/> has started it.</summary>
     public Member? Member { get; private set; }
 
     /// <summary>
@@ -95,12 +95,12 @@ internal sealed class MemberProcess
     /// <summary>The monotonic clock as this process sees it.</summary>
     public Instant LocalMonotonicNow => Host.Clock.ToLocalMonotonicTime(_world.EventQueue.Now);
 
-    private MemberLifecycle Lifecycle => _lifecycle!;
+    private LifecycleMachine Lifecycle => _lifecycle!;
 
     private StepTime CurrentStepTime =>
         new(LocalMonotonicNow, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
 
-    /// <summary>Opens the data directory, and starts the <see cref="MemberLifecycle"/>.</summary>
+    /// <summary>Opens the data directory, and starts the <see cref="LifecycleMachine"/>.</summary>
     public void Start()
     {
         if (!TryRunDiskOperation(OpenDirectory))
@@ -193,7 +193,7 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// Passes a request to the member. Rejects the request if <see cref="MemberLifecycle"/> reports the member as
+    /// Passes a request to the member. Rejects the request if <see cref="LifecycleMachine"/> reports the member as
     /// unavailable.
     /// </summary>
     public void SubmitRequest(MemberInput request)
@@ -328,11 +328,13 @@ internal sealed class MemberProcess
             options = options with { AdminTokenHash = _world.Initialization.AdminTokenHash };
         }
 
-        _lifecycle = new MemberLifecycle(options, _directory, environment);
+        _lifecycle = new LifecycleMachine(options, _directory, environment);
         _initializationAttemptId = _world.NewGuid();
     }
 
-    /// <summary>Reports an event to <see cref="MemberLifecycle"/>, and performs the actions that it requests.</summary>
+    /// <summary>
+    /// Reports an event to <see cref="LifecycleMachine"/>, and performs the actions that it requests.
+    /// </summary>
     private void UpdateLifecycle(Action<Instant> report)
     {
         if (HasEnded)
@@ -416,7 +418,7 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// Schedules the next <see cref="MemberLifecycle"/> timer, or ends the process if its member can no longer run. A
+    /// Schedules the next <see cref="LifecycleMachine"/> timer, or ends the process if its member can no longer run. A
     /// real process would stay up and reject requests. The simulator restarts the ended process when it repairs the
     /// injected fault.
     /// </summary>
@@ -430,7 +432,7 @@ internal sealed class MemberProcess
             case { DirectoryState: DirectoryState.Removed }:
                 Host.HandleMemberRemoved();
                 break;
-            case { Phase: MemberPhase.Stopped }:
+            case { Phase: LifecyclePhase.Stopped }:
                 _world.Trace.WriteLine($"M{MemberId} has shut down");
                 _world.Counters.GracefulShutdowns++;
                 Host.KillProcess();

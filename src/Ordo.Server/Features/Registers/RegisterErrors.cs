@@ -164,7 +164,7 @@ internal static class RegisterErrors
         new(
             OrdoErrorCode.Rejected,
             $"The period {period.PeriodName} of '{name}' has entries within the key retention, so nothing was "
-                + $"trimmed. Retry after {UnixTime.ToUtc(period.KeysExpireAtMs):yyyy-MM-dd HH:mm:ss} UTC."
+                + $"trimmed. Retry after {UnixTime.ToUtc(period.KeyRetentionEndsAtMs):yyyy-MM-dd HH:mm:ss} UTC."
         );
 
     private static OperationError SeriesConflict(ConflictingSeries series, string name) =>

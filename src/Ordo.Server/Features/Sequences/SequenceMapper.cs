@@ -11,9 +11,9 @@ internal static class SequenceMapper
     {
         var ids = result.GetPayload<IssuedIds>();
         var response = ToNextResponse(name, ids.FirstId, ids.LastId, ids.Step, ids.Template);
-        if (ids.KeyExpiresAtMs != 0)
+        if (ids.KeyRetentionEndsAtMs != 0)
         {
-            response.KeyExpiresAt = ProtobufTime.ToTimestamp(ids.KeyExpiresAtMs);
+            response.KeyRetentionEndsAt = ProtobufTime.ToTimestamp(ids.KeyRetentionEndsAtMs);
             response.Replayed = result.IsReplayedByIdempotencyKey;
         }
 
@@ -23,7 +23,7 @@ internal static class SequenceMapper
     public static NextResponse ToNextResponse(string name, in IdempotencyKeyInfo key)
     {
         var response = ToNextResponse(name, key.FirstId, key.LastId, key.SequenceStep, key.NumberTemplate);
-        response.KeyExpiresAt = ProtobufTime.ToTimestamp(key.ExpiresAtMs);
+        response.KeyRetentionEndsAt = ProtobufTime.ToTimestamp(key.ExpiresAtMs);
         response.Replayed = true;
         if (response.HasNumber)
         {

@@ -73,9 +73,9 @@ internal static class MessageOperations
             First = offsets.FirstOffset,
             Last = offsets.LastOffset,
         };
-        if (offsets.KeyExpiresAtMs != 0)
+        if (offsets.KeyRetentionEndsAtMs != 0)
         {
-            response.KeyExpiresAt = ProtobufTime.ToTimestamp(offsets.KeyExpiresAtMs);
+            response.KeyRetentionEndsAt = ProtobufTime.ToTimestamp(offsets.KeyRetentionEndsAtMs);
             response.Replayed = result.IsReplayedByIdempotencyKey;
         }
 

@@ -79,7 +79,9 @@ internal static class TreeOperations
         Run = WatchAsync,
     };
 
-    /// <summary>Defines a write as a transaction, so that an operation behaves the same alone and among others.</summary>
+    /// <summary>
+    /// Defines a write as a transaction, so that an operation behaves the same alone and among others.
+    /// </summary>
     private static CommandOperation<TRequest, TReply> Write<TRequest, TReply>(
         Func<TRequest, IReadOnlyList<NodeOperation>> getOperations,
         Func<IEnumerable<NodeResult>, TReply> toReply,
@@ -185,7 +187,7 @@ internal static class TreeOperations
         }
 
         var waitMs = request.Wait?.ToMs() ?? DefaultWatchMs;
-        var history = call.Member.TreeHistory;
+        var history = call.Member.RecentTreeChanges;
         var epoch = history.Epoch;
         using var ending = new TimeoutSource(
             TimeSpan.FromMilliseconds(waitMs),

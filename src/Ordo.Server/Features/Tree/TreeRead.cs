@@ -59,7 +59,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     }
 
     public OperationResult<WatchNodeResponse> ReadChanges(
-        TreeHistory history,
+        RecentTreeChanges history,
         string path,
         bool isRecursive,
         ulong? after

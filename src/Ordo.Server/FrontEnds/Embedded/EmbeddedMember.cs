@@ -17,7 +17,7 @@ namespace Ordo.Server.Embedded;
 /// </summary>
 internal sealed partial class EmbeddedMember(
     IConfiguration configuration,
-    IEnumerable<MemberOptionsConfigurator> setups,
+    IEnumerable<ConfigureMemberCallback> setups,
     IHostEnvironment environment,
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
@@ -28,7 +28,7 @@ internal sealed partial class EmbeddedMember(
     private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
     private OrdoMemberOptions? _options;
     private volatile OrdoClient? _client;
-    private MemberWebHost? _webHost;
+    private WebServer? _webServer;
     private volatile MemberHost? _memberHost;
     private Task _stopOnFailureTask = Task.CompletedTask;
 
@@ -112,16 +112,16 @@ internal sealed partial class EmbeddedMember(
         }
 
         Transport.EndStreams();
-        _webHost?.EndStreamingCalls();
+        _webServer?.EndStreamingCalls();
         if (_memberHost is { } host)
         {
             await host.StopAsync();
             await _stopOnFailureTask;
         }
 
-        if (_webHost is { } webHost)
+        if (_webServer is { } webServer)
         {
-            await webHost.StopAsync();
+            await webServer.StopAsync();
         }
 
         // The application disposes of the client next. A reply that the client has not handled by then would be lost,
@@ -137,9 +137,9 @@ internal sealed partial class EmbeddedMember(
     public async ValueTask DisposeAsync()
     {
         await StoppedAsync(CancellationToken.None);
-        if (_webHost is { } webHost)
+        if (_webServer is { } webServer)
         {
-            await webHost.DisposeAsync();
+            await webServer.DisposeAsync();
         }
 
         if (_memberHost is { } host)
@@ -161,8 +161,8 @@ internal sealed partial class EmbeddedMember(
         if (Options.SelfMemberEntry.GetOpenPorts().Any())
         {
             var address = KestrelSetup.ResolveListenAddress(Options);
-            _webHost = MemberWebHost.Build(host, Options, address, new InnerHostLoggerFactory(loggerFactory));
-            await _webHost.StartAsync(cancellationToken);
+            _webServer = WebServer.Build(host, Options, address, new InnerHostLoggerFactory(loggerFactory));
+            await _webServer.StartAsync(cancellationToken);
         }
 
         host.Start();
@@ -244,4 +244,7 @@ internal sealed partial class EmbeddedMember(
 }
 
 /// <summary>A callback that changes the options after they are read from the configuration.</summary>
-internal sealed record MemberOptionsConfigurator(Action<OrdoMemberOptions> Apply);
+internal sealed record ConfigureMemberCallback(Action<OrdoMemberOptions> Apply);
+
+/// <summary>Opens a member's data directory. Ordo.Testing replaces it with one in memory.</summary>
+internal delegate MemberHost MemberHostOpener(OrdoMemberOptions options, ILoggerFactory loggerFactory);

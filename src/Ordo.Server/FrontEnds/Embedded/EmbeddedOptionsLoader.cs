@@ -29,7 +29,7 @@ internal static class EmbeddedOptionsLoader
             .AsEnumerable(makePathsRelative: true)
             .Where(pair => pair.Value is not null && !section.GetSection(pair.Key).GetChildren().Any())
             .Select(pair => pair.Key);
-        var binder = new MemberOptionsBinder(SettingScope.Embedded, Errors);
+        var binder = new SettingsBinder(SettingScope.Embedded, Errors);
         binder.RejectUnknownKeys(leafKeys.Where(key => !IsClientKey(key)));
         return binder.Bind(section);
     }
@@ -41,7 +41,7 @@ internal static class EmbeddedOptionsLoader
         var members = options.Members.Count > 0 ? options.Members : [CreateSingleMember(Math.Max(1, options.MemberId))];
         var memberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId;
         var resolved = (options with { MemberId = memberId, Members = members }).WithPortOverrides();
-        new MemberOptionsValidator(SettingScope.Embedded, Errors).ThrowIfInvalid(resolved);
+        new SettingsValidator(SettingScope.Embedded, Errors).ThrowIfInvalid(resolved);
 
         var dataDirectory = string.IsNullOrWhiteSpace(options.DataDirectory)
             ? resolved.SelfMemberEntry.Data

@@ -6,6 +6,7 @@ using Ordo.Client.Hosting;
 using Ordo.Server;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -94,7 +95,7 @@ public static class OrdoMemberServiceCollectionExtensions
     {
         if (configure is not null)
         {
-            services.AddSingleton(new MemberOptionsConfigurator(configure));
+            services.AddSingleton(new ConfigureMemberCallback(configure));
         }
 
         if (services.Any(service => service.ServiceType == typeof(EmbeddedMember)))
@@ -102,7 +103,7 @@ public static class OrdoMemberServiceCollectionExtensions
             return services;
         }
 
-        services.TryAddSingleton<MemberHostOpener>(MemberHostFactory.Open);
+        services.TryAddSingleton<MemberHostOpener>(MemberHost.Open);
         services.AddSingleton<EmbeddedMember>();
         ServiceRegistrations.AddMemberHostedService(services, provider =>
             provider.GetRequiredService<EmbeddedMember>()

@@ -1,8 +1,8 @@
 using System.ComponentModel.DataAnnotations;
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Ordo.Server.Backends.Etcd;
 
 namespace Ordo.Server.Options;
 
@@ -46,6 +46,11 @@ public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int 
 
     /// <summary>The address for use in HOST:PORT. An IPv6 address is put in brackets.</summary>
     internal string UrlHost => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address;
+
+    /// <summary>The address that is advertised to clients, as HOST:PORT. It is empty without an API port.</summary>
+    internal string ApiAddress => ApiPort == 0 ? "" : $"{UrlHost}:{ApiPort}";
+
+    internal DnsEndPoint PeerEndPoint => new(Address, PeerPort);
 
     /// <summary>Returns the ports that the member opens, each with the key of its setting.</summary>
     internal IEnumerable<(string Key, int Number)> GetOpenPorts()
@@ -148,7 +153,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
                 ["servers"] = new JsonArray([
                     .. SettingText.ParseList(etcdServers).Select(server => JsonValue.Create(server)),
                 ]),
-                ["prefix"] = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix,
+                ["prefix"] = etcdPrefix ?? new EtcdOptions().KeyPrefix,
             };
         }
 

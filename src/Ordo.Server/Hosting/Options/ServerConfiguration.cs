@@ -20,7 +20,7 @@ internal sealed class ServerConfiguration
 
     private readonly IConfigurationRoot _root;
     private readonly string _filePath;
-    private readonly MemberOptionsValidator _validator;
+    private readonly SettingsValidator _validator;
     private readonly OrdoMemberOptions _boundOptions;
 
     private ServerConfiguration(IConfigurationRoot root, string? path)
@@ -28,13 +28,13 @@ internal sealed class ServerConfiguration
         _root = root;
         _filePath = path ?? ClusterFile.FileName;
         var errors = new SettingErrorFormatter(keyPrefix: "", GetSource);
-        var binder = new MemberOptionsBinder(SettingScope.Standalone, errors);
+        var binder = new SettingsBinder(SettingScope.Standalone, errors);
         binder.RejectUnknownKeys(root.AsEnumerable().Select(pair => pair.Key).Where(IsSetInFileOrOnCommandLine));
         _boundOptions = binder.Bind(root);
 
         // Validate only the member list here, because some CLI commands read the list without selecting a member to
         // run. ToOptions validates the remaining rules.
-        _validator = new MemberOptionsValidator(SettingScope.Standalone, errors);
+        _validator = new SettingsValidator(SettingScope.Standalone, errors);
         if (_validator.CheckMemberList(_boundOptions.Members) is { } error)
         {
             throw new ConfigurationException(error);
@@ -72,7 +72,7 @@ internal sealed class ServerConfiguration
     {
         var root = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build();
         var errors = new SettingErrorFormatter(keyPrefix: "", _ => "environment");
-        var options = new MemberOptionsBinder(SettingScope.Standalone, errors).Bind(root);
+        var options = new SettingsBinder(SettingScope.Standalone, errors).Bind(root);
         return AdminTokenSetting.GetHash(options.FirstAdminToken);
     }
 

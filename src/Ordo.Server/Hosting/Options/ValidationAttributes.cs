@@ -1,6 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Ordo.Server.Backends.Etcd;
-using Ordo.Server.ZooKeeper;
 using Ordo.Shared;
 
 namespace Ordo.Server.Options;
@@ -51,9 +49,28 @@ internal sealed class OriginListAttribute()
     );
 
 internal sealed class FourLetterCommandListAttribute()
-    : ListRuleAttribute($"{string.Join(", ", FourLetterCommands.Names)} or *", name =>
-        name == "*" || FourLetterCommands.Names.Contains(name)
-    );
+    : ListRuleAttribute($"{string.Join(", ", Names)} or *", name => name == "*" || Names.Contains(name))
+{
+    /// <summary>The monitoring commands that the ZooKeeper front end answers.</summary>
+    public static IReadOnlyList<string> Names { get; } =
+    [
+        "conf",
+        "cons",
+        "crst",
+        "dirs",
+        "dump",
+        "envi",
+        "isro",
+        "mntr",
+        "ruok",
+        "srst",
+        "srvr",
+        "stat",
+        "wchc",
+        "wchp",
+        "wchs",
+    ];
+}
 
 internal sealed class OptionalTokenAttribute()
     : TextRuleAttribute("a token of 20 characters or more, or sha256: and its hash", text =>
@@ -68,7 +85,7 @@ internal sealed class OptionalHttpUrlAttribute()
 internal sealed class OptionalUserAndPasswordAttribute()
     : TextRuleAttribute("name:password", text => text.Length == 0 || text.IndexOf(':', StringComparison.Ordinal) > 0);
 
-internal sealed class EtcdServerListAttribute() : ListRuleAttribute("host:port", EtcdBackendOptions.IsValidServer);
+internal sealed class EtcdServerListAttribute() : ListRuleAttribute("host:port", EtcdOptions.IsValidServer);
 
 /// <summary>
 /// Rejects an etcd prefix that contains a reserved segment such as <c>/log/</c>. For example, a cluster with the prefix

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.Server.Options;
 using MemberRole = Ordo.Protocol.V1.MemberRole;
 
 namespace Ordo.Server.Runtime;
@@ -26,7 +27,7 @@ internal sealed record ClusterStatus(
     /// <param name="getHandshake">Returns the last handshake of a member, or null if none was received.</param>
     internal static ClusterStatus Create(
         ClusterConfiguration? configuration,
-        IReadOnlyList<ConfiguredMember> configured,
+        IEnumerable<ClusterFileMember> configured,
         Func<int, Handshake?> getHandshake,
         LocalMemberInfo? info,
         Instant unreachableBefore,

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Options;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
@@ -13,7 +14,7 @@ namespace Ordo.Server.Runtime;
 /// client behind a load balancer, such as the web console, could not reach the leader itself. With an external log,
 /// every member executes membership changes.
 /// </remarks>
-internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers, MemberHostOptions options)
+internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers, OrdoMemberOptions options)
 {
     /// <summary>How often a request checks whether the leader or the members have changed.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);

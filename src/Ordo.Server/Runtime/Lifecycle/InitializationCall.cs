@@ -4,10 +4,10 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Passes one request to initialize the cluster to <see cref="MemberLifecycle"/>, and then waits until the new cluster
+/// Passes one request to initialize the cluster to <see cref="LifecycleMachine"/>, and then waits until the new cluster
 /// serves requests.
 /// </summary>
-internal sealed class InitializationCall(MemberHost host, MemberSupervisor supervisor, Instant deadline)
+internal sealed class InitializationCall(MemberHost host, LifecycleDriver lifecycleDriver, Instant deadline)
 {
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromMilliseconds(50);
 
@@ -38,7 +38,7 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
         cancellationToken.ThrowIfCancellationRequested();
         var result = new TaskCompletionSource<InitializationResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new InitializationRequest(attemptId, deadline, result.SetResult);
-        supervisor.Update(now => supervisor.Lifecycle.Initialize(request, now));
+        lifecycleDriver.Update(now => lifecycleDriver.Lifecycle.Initialize(request, now));
         try
         {
             return await result.Task.WaitAsync(cancellationToken);
@@ -46,7 +46,7 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
         catch (OperationCanceledException)
         {
             // An abandoned request must not create a cluster when the missing members start later.
-            supervisor.Update(_ => supervisor.Lifecycle.CancelInitialization(request));
+            lifecycleDriver.Update(_ => lifecycleDriver.Lifecycle.CancelInitialization(request));
             throw;
         }
     }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.FlowControl;
+using Ordo.Server.Options;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -14,15 +15,16 @@ namespace Ordo.Server.Runtime;
 /// thread.
 /// </summary>
 /// <remarks>
-/// This class only assembles the runtime and forwards to it. <see cref="MemberLifecycle"/> and <see cref="Member"/>
-/// make the decisions, and <see cref="MemberSupervisor"/> and <see cref="MemberEventLoop"/> drive them.
+/// This class only assembles the runtime and forwards to it. <see cref="LifecycleMachine"/> and <see cref="Member"/>
+/// make the decisions, and <see cref="LifecycleDriver"/> and <see cref="EventLoop"/> drive them.
 /// </remarks>
 internal sealed class MemberHost : IAsyncDisposable
 {
-    private readonly MemberHostOptions _options;
-    private readonly MemberServices _services;
-    private readonly MemberLifecycle _lifecycle;
-    private readonly MemberSupervisor _supervisor;
+    private readonly OrdoMemberOptions _options;
+    private readonly ILogBackendProvider _logBackend;
+    private readonly RuntimeContext _services;
+    private readonly LifecycleMachine _lifecycle;
+    private readonly LifecycleDriver _lifecycleDriver;
     private readonly RequestGateway _gateway;
     private readonly SharedRead<Readiness> _readiness;
     private readonly Lazy<Task> _shutdown;
@@ -31,21 +33,22 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <param name="options">The settings of the member.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
-    internal MemberHost(MemberHostOptions options, ILoggerFactory loggerFactory, IDisk disk)
+    internal MemberHost(OrdoMemberOptions options, ILoggerFactory loggerFactory, IDisk disk)
     {
         _options = options;
+        _logBackend = options.LogBackend;
         var environment = DataDirectories.SystemEnvironment with { GetUtcNow = Clock.GetUtcNow };
         var directory = MemberDirectory.Open(
             disk,
             options.DataDirectory,
-            new MemberId(options.SelfId),
+            new MemberId(options.MemberId),
             environment,
-            options.SettingPrefix
+            options.SettingNamePrefixInMessages
         );
         try
         {
             (disk as PosixDisk)?.VerifyHardLinks(MemberDirectory.IdentityFileName);
-            _lifecycle = new MemberLifecycle(options.CreateLifecycleOptions(disk), directory, environment);
+            _lifecycle = new LifecycleMachine(CoreOptions.ForLifecycle(options, disk), directory, environment);
         }
         catch
         {
@@ -53,53 +56,53 @@ internal sealed class MemberHost : IAsyncDisposable
             throw;
         }
 
-        Metrics = new MemberMetrics(options.SelfId);
+        Metrics = new MemberMetrics(options.MemberId);
         TreeFeed = new TreeFeed(options.EffectiveMemoryBytes);
         LeaseCountdown = new LeaseCountdown(Clock);
         var log = loggerFactory.CreateLogger<MemberHost>();
-        var reads = new ReadScheduler(Clock, () => _gateway!.Post(new MemberEventLoop.WakeUpInput()));
-        _services = new MemberServices(options, directory, Metrics, new WaitingReads(), reads, log)
+        var reads = new ReadScheduler(Clock, () => _gateway!.Post(new EventLoop.WakeUpInput()));
+        _services = new RuntimeContext(options, directory, Metrics, new WaitingReads(), reads, log)
         {
             OnRoleChanged = LeaseCountdown.RestartAll,
         };
 
         // The history comes first, so that it has all changes of each tree that the feed publishes.
-        AddStateListener(TreeHistory);
+        AddStateListener(RecentTreeChanges);
         AddStateListener(TreeFeed);
         AddStateListener(LeaseCountdown);
         SecurityLog = new SecurityLog(loggerFactory.CreateLogger(SecurityLog.Category), Clock);
-        _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory);
-        _gateway = new RequestGateway(_supervisor, Metrics);
+        _lifecycleDriver = new LifecycleDriver(_lifecycle, _services, loggerFactory);
+        _gateway = new RequestGateway(_lifecycleDriver, Metrics);
         _readiness = new SharedRead<Readiness>(ProbeReadinessAsync);
         Peers.Membership = new MembershipRequests(_gateway, Peers, options);
         Metrics.RegisterClusterHealth(CreateClusterStatus);
 #pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
-        _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
+        _shutdown = new Lazy<Task>(() => Task.Run(_lifecycleDriver.ShutDownAsync));
 #pragma warning restore VSTHRD011
     }
 
     /// <summary>The ID of this member.</summary>
-    public int Id => _options.SelfId;
+    public int Id => _options.MemberId;
 
     /// <summary>The ID of the cluster, or an empty ID before the member belongs to one.</summary>
     public Guid ClusterId => _lifecycle.Status.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
-    /// <inheritdoc cref="MemberSettings.ClusterName"/>
+    /// <inheritdoc cref="OrdoMemberOptions.ClusterName"/>
     public string ClusterName => _options.ClusterName;
 
-    /// <inheritdoc cref="MemberSettings.Clock"/>
+    /// <inheritdoc cref="OrdoMemberOptions.Clock"/>
     public TimeProvider Clock => _options.Clock;
 
     public MemberMetrics Metrics { get; }
 
-    public TreeHistory TreeHistory { get; } = new();
+    public RecentTreeChanges RecentTreeChanges { get; } = new();
 
     public TreeFeed TreeFeed { get; }
 
-    public PeerHost Peers => _supervisor.Peers;
+    public PeerHost Peers => _lifecycleDriver.Peers;
 
-    /// <inheritdoc cref="MemberRun.Backups"/>
-    public BackupSource? Backups => _supervisor.Backups;
+    /// <inheritdoc cref="EventLoopRunner.Backups"/>
+    public BackupSource? Backups => _lifecycleDriver.Backups;
 
     public MembershipRequests Membership => Peers.Membership;
 
@@ -112,14 +115,14 @@ internal sealed class MemberHost : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<AccessUser> Users => _lifecycle.Progress.Users;
 
-    /// <inheritdoc cref="MemberProgress.RejectsBulkData"/>
+    /// <inheritdoc cref="PublishedProgress.RejectsBulkData"/>
     public bool RejectsBulkData => _lifecycle.Progress.RejectsBulkData;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
         Users.Count > 0
-        || _options.CertificateProvider is not null
-        || !_options.LogBackend.Factory.StoresLogLocally
+        || _options.SupportsPeerTls
+        || !_logBackend.Factory.StoresLogLocally
         || _lifecycle.Status.Identity.Configuration is { Version: > 0 };
 
     public DirectoryState DirectoryState => _lifecycle.Status.DirectoryState;
@@ -130,7 +133,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>
     /// The reason why the log backend does not support leadership transfers, or null if it supports them.
     /// </summary>
-    public string? LeaderTransferRejection => _options.LogBackend.Factory.LeaderTransferRejection;
+    public string? LeaderTransferRejection => _logBackend.Factory.LeaderTransferRejection;
 
     /// <summary>The longest election timeout. A readiness check waits this long for a linearizable read.</summary>
     public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
@@ -139,40 +142,45 @@ internal sealed class MemberHost : IAsyncDisposable
     /// Completes when the member accepts requests. It also completes if the member opens its storage and finds that it
     /// cannot participate in the cluster. It never completes if the member fails first.
     /// </summary>
-    public Task StartupFinishedTask => _supervisor.Milestones.StartupFinished;
+    public Task StartupFinishedTask => _lifecycleDriver.Milestones.StartupFinished;
 
     /// <summary>
     /// Completes when the member has replayed all user changes from its local log into <see cref="Users"/>. Also
     /// completes if the member has no log to replay.
     /// </summary>
     public Task UsersRecoveredTask =>
-        DirectoryState == DirectoryState.Joined ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
+        DirectoryState == DirectoryState.Joined ? _lifecycleDriver.Milestones.UsersRecovered : Task.CompletedTask;
 
-    /// <inheritdoc cref="MemberMilestones.StopReason"/>
-    public Task<string?> StopReasonTask => _supervisor.Milestones.StopReason;
+    /// <inheritdoc cref="LifecycleMilestones.StopReason"/>
+    public Task<string?> StopReasonTask => _lifecycleDriver.Milestones.StopReason;
 
-    /// <inheritdoc cref="MemberMilestones.IsClusterTerminated"/>
-    public bool IsClusterTerminated => _supervisor.Milestones.IsClusterTerminated;
+    /// <inheritdoc cref="LifecycleMilestones.IsClusterTerminated"/>
+    public bool IsClusterTerminated => _lifecycleDriver.Milestones.IsClusterTerminated;
 
     /// <summary>After disposal, completes when the data directory is unlocked. A hung disk delays that.</summary>
     public Task DirectoryReleasedTask { get; private set; } = Task.CompletedTask;
 
     /// <summary>Opens a member's data directory, and creates it if necessary.</summary>
-    /// <exception cref="MemberStartException">The directory cannot be used.</exception>
-    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory) =>
-        OpenOrExplain(options, () =>
+    /// <exception cref="ServerStartException">The directory cannot be used, or an optional part is missing.</exception>
+    public static MemberHost Open(OrdoMemberOptions options, ILoggerFactory loggerFactory)
+    {
+        options.ThrowIfOptionalPartIsMissing();
+        var host = OpenOrExplain(options, () =>
         {
             var disk = PosixDisk.CreateDirectory(options.DataDirectory);
             OwnerOnlyFiles.RestrictDataFilesToOwner(options.DataDirectory);
             return new MemberHost(options, loggerFactory, disk);
         });
+        HostStatusReporter.Start(host, options);
+        return host;
+    }
 
     /// <summary>Opens a member on any disk, such as one in memory.</summary>
     /// <param name="options">The member's options. The data directory path in them is used only in messages.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
-    /// <exception cref="MemberStartException">The directory cannot be used.</exception>
-    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory, IDisk disk) =>
+    /// <exception cref="ServerStartException">The directory cannot be used.</exception>
+    public static MemberHost Open(OrdoMemberOptions options, ILoggerFactory loggerFactory, IDisk disk) =>
         OpenOrExplain(options, () => new MemberHost(options, loggerFactory, disk));
 
     /// <summary>
@@ -181,10 +189,10 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <remarks>The first event is a <see cref="SnapshotInstalled"/> for the recovered state.</remarks>
     public void AddStateListener(IStateListener listener) => _services.AddedListeners.Add(listener);
 
-    /// <inheritdoc cref="MemberLifecycle.Start"/>
+    /// <inheritdoc cref="LifecycleMachine.Start"/>
     public void Start()
     {
-        _supervisor.Update(_lifecycle.Start);
+        _lifecycleDriver.Update(_lifecycle.Start);
         _ = StateSweeper.RunAsync(this, _options.TreeSweepInterval);
     }
 
@@ -198,11 +206,17 @@ internal sealed class MemberHost : IAsyncDisposable
         Guid attemptId,
         TimeSpan timeout,
         CancellationToken cancellationToken
-    ) => new InitializationCall(this, _supervisor, Clock.GetInstant() + timeout).RunAsync(attemptId, cancellationToken);
+    ) =>
+        new InitializationCall(this, _lifecycleDriver, Clock.GetInstant() + timeout).RunAsync(
+            attemptId,
+            cancellationToken
+        );
 
     public Task ServePeerAsync(ConnectionContext connection) => Peers.ServeAsync(connection);
 
-    /// <summary>Waits while <see cref="Member.ShouldDelayMessages"/> is true, but for at most two seconds.</summary>
+    /// <summary>
+    /// Waits while <see cref="DiskPressure.ShouldDelayMessages"/> is true, but for at most two seconds.
+    /// </summary>
     /// <remarks>Call it before submitting a message. With the limit, a hung disk cannot stop messages.</remarks>
     public async ValueTask DelayMessagesAsync()
     {
@@ -321,7 +335,7 @@ internal sealed class MemberHost : IAsyncDisposable
     private ClusterStatus CreateClusterStatus(LocalMemberInfo? info)
     {
         var problem = info is null ? GetNotRunningReason() : info.BackendHealth.Problem;
-        var backend = _options.LogBackend;
+        var backend = _logBackend;
         var status = ClusterStatus.Create(
             _lifecycle.Status.Identity.Configuration,
             _options.Members,
@@ -349,13 +363,13 @@ internal sealed class MemberHost : IAsyncDisposable
         // Do not wait for the directory to be unlocked if a disk operation hangs. The directory then stays locked until
         // that operation returns or the process ends.
         DirectoryReleasedTask = ReleaseDirectoryAsync();
-        if (!_supervisor.IsDirectoryInUse)
+        if (!_lifecycleDriver.IsDirectoryInUse)
         {
             await DirectoryReleasedTask;
         }
     }
 
-    private static MemberHost OpenOrExplain(MemberHostOptions options, Func<MemberHost> open)
+    private static MemberHost OpenOrExplain(OrdoMemberOptions options, Func<MemberHost> open)
     {
         try
         {
@@ -363,11 +377,11 @@ internal sealed class MemberHost : IAsyncDisposable
         }
         catch (Exception failure) when (failure is StorageException or MemberInvariantException)
         {
-            throw new MemberStartException(failure.Message, failure);
+            throw new ServerStartException(failure.Message, failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new MemberStartException(
+            throw new ServerStartException(
                 $"The directory {options.DataDirectory} cannot be used: {failure.Message}",
                 failure
             );
@@ -376,7 +390,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     private async Task ReleaseDirectoryAsync()
     {
-        await _supervisor.WaitUntilDirectoryIsUnusedAsync();
+        await _lifecycleDriver.WaitUntilDirectoryIsUnusedAsync();
         _services.Directory.Dispose();
         Metrics.Dispose();
     }

@@ -2,24 +2,25 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Options;
 
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Owns the peer connections of a member. It routes handshakes to <see cref="MemberLifecycle"/>, forwarded
+/// Owns the peer connections of a member. It routes handshakes to <see cref="LifecycleMachine"/>, forwarded
 /// membership requests to <see cref="MembershipRequests"/>, and all other messages to the event loop.
 /// </summary>
 internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 {
-    private readonly MemberSupervisor _supervisor;
-    private readonly MemberHostOptions _options;
+    private readonly LifecycleDriver _lifecycleDriver;
+    private readonly OrdoMemberOptions _options;
     private readonly ILogger _log;
     private readonly PeerConnectionHandler _inboundConnections;
     private readonly PeerRejectionTracker _rejections;
 
-    public PeerHost(MemberSupervisor supervisor, MemberServices services, ILoggerFactory loggerFactory)
+    public PeerHost(LifecycleDriver lifecycleDriver, RuntimeContext services, ILoggerFactory loggerFactory)
     {
-        _supervisor = supervisor;
+        _lifecycleDriver = lifecycleDriver;
         _options = services.Options;
         _log = services.Logger;
         _inboundConnections = new PeerConnectionHandler(
@@ -29,7 +30,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         );
         _rejections = new PeerRejectionTracker(services.Clock);
         Metrics = services.Metrics;
-        Links = new PeerLinks(new MemberId(_options.SelfId), _options.Members, (peer, endpoints) =>
+        Links = new PeerLinks(new MemberId(_options.MemberId), _options.Members, (peer, endpoints) =>
             new PeerLink(peer, endpoints, this, _log, services.Clock)
         );
     }
@@ -47,16 +48,15 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
     public bool HasJoined => Lifecycle.Status.DirectoryState == DirectoryState.Joined;
 
-    public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
+    public MemberCertificates? Certificates => _options.PeerCertificates;
 
     /// <remarks>
     /// The value comes from the cluster configuration. Without one, TLS is required if this member has certificates.
     /// An unauthenticated peer can then neither participate in an initialization nor prevent one.
     /// </remarks>
-    public bool RequiresTls =>
-        Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
+    public bool RequiresTls => Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.SupportsPeerTls;
 
-    private MemberLifecycle Lifecycle => _supervisor.Lifecycle;
+    private LifecycleMachine Lifecycle => _lifecycleDriver.Lifecycle;
 
     public Task ServeAsync(ConnectionContext connection) => _inboundConnections.OnConnectedAsync(connection);
 
@@ -85,7 +85,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public Handshake CreateOutgoingHandshake(MemberId peer)
     {
         Handshake? handshake = null;
-        _supervisor.Update(_ => handshake = Lifecycle.CreateHandshake(peer));
+        _lifecycleDriver.Update(_ => handshake = Lifecycle.CreateHandshake(peer));
         return handshake!;
     }
 
@@ -115,7 +115,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public string? HandleHandshake(Handshake handshake)
     {
         HandshakeResult result = default;
-        _supervisor.Update(now =>
+        _lifecycleDriver.Update(now =>
         {
             result = Lifecycle.HandleHandshake(handshake, now);
             var hasNewAddress = result.Rejection is null && Links.RecordReceivedHandshake(handshake);
@@ -127,25 +127,26 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
         if (!result.IsStopping && _rejections.RecordHandshakeResult(handshake.From, result.Rejection))
         {
-            LogPeerRejected(handshake.From.Value, result.Rejection!.Reason, _options.SelfId, _options.DataDirectory);
+            LogPeerRejected(handshake.From.Value, result.Rejection!.Reason, _options.MemberId, _options.DataDirectory);
         }
 
         return result.Rejection?.Reason;
     }
 
-    public void OnOutboundConnectionOpened(MemberId peer) => _supervisor.Inbox?.Post(new PeerConnectedInput(peer));
+    public void OnOutboundConnectionOpened(MemberId peer) => _lifecycleDriver.Inbox?.Post(new PeerConnectedInput(peer));
 
-    public void OnInboundConnectionClosed(MemberId peer) => _supervisor.Inbox?.Post(new PeerDisconnectedInput(peer));
+    public void OnInboundConnectionClosed(MemberId peer) =>
+        _lifecycleDriver.Inbox?.Post(new PeerDisconnectedInput(peer));
 
     public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) =>
         Membership.TryHandle(from, message)
             ? ValueTask.CompletedTask
-            : _supervisor.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
+            : _lifecycleDriver.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
 
     public Task<SnapshotReply> HandleSnapshotRequestAsync(SnapshotRequest request)
     {
         var reply = new TaskCompletionSource<SnapshotReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _supervisor.Inbox?.Post(new SnapshotRequestInput(request, reply.SetResult));
+        _lifecycleDriver.Inbox?.Post(new SnapshotRequestInput(request, reply.SetResult));
         return reply.Task;
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Net;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Options;
 
 namespace Ordo.Server.Runtime;
 
@@ -17,7 +18,7 @@ namespace Ordo.Server.Runtime;
 /// <param name="dial">Creates a link to a member, given its possible addresses.</param>
 internal sealed class PeerLinks(
     MemberId self,
-    IReadOnlyList<ConfiguredMember> configured,
+    IEnumerable<ClusterFileMember> configured,
     Func<MemberId, IReadOnlyList<DnsEndPoint>, PeerLink> dial
 ) : IAsyncDisposable
 {

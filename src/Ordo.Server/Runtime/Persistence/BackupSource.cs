@@ -4,7 +4,7 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Provides the snapshots of a running member as backups. Any thread may use it.</summary>
-internal sealed class BackupSource(SnapshotStore snapshots, MemberInbox inbox)
+internal sealed class BackupSource(SnapshotStore snapshots, EventLoopInbox inbox)
 {
     private TaskCompletionSource<bool> _nextSave = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _writeCount;

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Storage;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Server.Runtime;
 

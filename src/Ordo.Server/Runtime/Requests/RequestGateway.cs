@@ -6,14 +6,14 @@ namespace Ordo.Server.Runtime;
 /// Passes requests to the member's inbox, or rejects them if the member is not running. It never takes the supervisor's
 /// lock.
 /// </summary>
-internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics metrics)
+internal sealed class RequestGateway(LifecycleDriver lifecycleDriver, MemberMetrics metrics)
 {
-    private readonly MemberLifecycle _lifecycle = supervisor.Lifecycle;
+    private readonly LifecycleMachine _lifecycle = lifecycleDriver.Lifecycle;
 
     /// <summary>Returns the reason why the member rejects requests, or null if it accepts them.</summary>
     public string? GetRejection()
     {
-        if (supervisor.Milestones.Stopped.IsCompleted)
+        if (lifecycleDriver.Milestones.Stopped.IsCompleted)
         {
             // Check for a stopped member before reading _lifecycle.Status. A hung disk write can leave that status
             // outdated.
@@ -21,10 +21,10 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         }
 
         var status = _lifecycle.Status;
-        if (status is { Phase: < MemberPhase.Draining, DirectoryState: DirectoryState.Uninitialized })
+        if (status is { Phase: < LifecyclePhase.Draining, DirectoryState: DirectoryState.Uninitialized })
         {
             // Also say why a peer's handshake was rejected, because that is often why the member has no cluster.
-            return $"{status.Rejection} {supervisor.Peers.RejectionReason}".TrimEnd();
+            return $"{status.Rejection} {lifecycleDriver.Peers.RejectionReason}".TrimEnd();
         }
 
         return status.Rejection;
@@ -36,7 +36,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     public void Submit(MemberInput request)
     {
         var rejection = GetRejection();
-        if (rejection is null && supervisor.Inbox?.TryPostRequest(request) == true)
+        if (rejection is null && lifecycleDriver.Inbox?.TryPostRequest(request) == true)
         {
             return;
         }
@@ -53,14 +53,17 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     }
 
     /// <summary>Queues an input that expects no answer. Drops the input if the member is not running.</summary>
-    public void Post(MemberInput input) => supervisor.Inbox?.Post(input);
+    public void Post(MemberInput input) => lifecycleDriver.Inbox?.Post(input);
 
     /// <summary>Returns the member's current status, such as its role, or null if the member is not running.</summary>
     public async Task<LocalMemberInfo?> GetInfoAsync()
     {
         var isStepping =
-            _lifecycle.Status.Phase is MemberPhase.Running or MemberPhase.Draining or MemberPhase.SavingSnapshot;
-        if (!isStepping || supervisor.Inbox is not { } inbox)
+            _lifecycle.Status.Phase
+            is LifecyclePhase.Running
+                or LifecyclePhase.Draining
+                or LifecyclePhase.SavingSnapshot;
+        if (!isStepping || lifecycleDriver.Inbox is not { } inbox)
         {
             return null;
         }
@@ -72,7 +75,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
             return metrics.Info;
         }
 
-        await Task.WhenAny(response.Task, supervisor.Milestones.StopReason);
+        await Task.WhenAny(response.Task, lifecycleDriver.Milestones.StopReason);
         return response.Task.IsCompleted ? await response.Task : null;
     }
 }

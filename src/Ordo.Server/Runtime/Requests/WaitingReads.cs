@@ -114,7 +114,7 @@ internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<Read
     private readonly WaitingReads _waitingReads;
     private Func<IStateView, T?>? _read;
 
-    public WaitingReadCompletionSource(string waitKey, Func<IStateView, T?> read, MemberServices services)
+    public WaitingReadCompletionSource(string waitKey, Func<IStateView, T?> read, RuntimeContext services)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         _waitKey = waitKey;

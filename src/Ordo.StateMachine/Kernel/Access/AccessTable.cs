@@ -72,6 +72,9 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         registry.AddResults(CreatedUser.Definition);
     }
 
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        UserAudit.Describe((UserCommand)command);
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
         parts.Add(new RowsSnapshotPart<UserRow>([.. _rows.Values]));

@@ -28,21 +28,11 @@ public enum Permission : byte
     Backup = 4,
 }
 
-/// <summary>
-/// Grants a permission on every sequence or topic whose name starts with a prefix. An empty prefix matches every name.
-/// </summary>
-/// <remarks>
-/// A prefix that starts with a slash is a path in the tree. For example, <c>/app</c> matches <c>/app</c> and
-/// <c>/app/config</c>, but not <c>/apple</c>. An empty prefix also matches every path. A prefix with a slash after a
-/// topic's name, such as <c>orders/billing</c>, selects consumers. See <see cref="ConsumerAccess"/>.
-/// </remarks>
+/// <summary>Grants a permission on every name that starts with a prefix. An empty prefix matches every name.</summary>
+/// <remarks><see cref="PermissionPrefixes"/> defines how the prefix matches names of other shapes.</remarks>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix)
 {
-    internal bool IsForNames => Includes(Permission.Read) && !IsPath && !IsForConsumers;
-
-    private bool IsPath => NamePrefix.StartsWith('/');
-
-    private bool IsForConsumers => !IsPath && NamePrefix.Contains('/', StringComparison.Ordinal);
+    internal bool IsForNames => Includes(Permission.Read) && PermissionPrefixes.IsPlain(NamePrefix);
 
     /// <summary>Returns an error message if the rule is invalid, and otherwise null.</summary>
     public string? Validate()
@@ -57,45 +47,15 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
             return "A permission must be read, write, admin or backup.";
         }
 
-        if (IsPath)
-        {
-            return TreePath.IsValid(NamePrefix) && NamePrefix.Length <= ResourceNameRules.MaxLength
-                ? null
-                : "A path in a permission must have at most 200 characters and no trailing slash, such as /app/config.";
-        }
-
-        if (IsForConsumers)
-        {
-            return ConsumerAccess.Validate(this);
-        }
-
-        return NamePrefix.Length == 0 ? null : ResourceNameRules.Validate(NamePrefix, subject: "prefix");
+        return PermissionPrefixes.Validate(this);
     }
 
     internal bool Includes(Permission permission) =>
         Permission == permission
         || (Permission, permission) is (Permission.Admin, _) or (Permission.Write, Permission.Read);
 
-    internal bool Allows(Permission permission, ReadOnlySpan<char> name)
-    {
-        if (!Includes(permission))
-        {
-            return false;
-        }
-
-        // A shorter prefix, such as the empty one, does not reach the audit log, unless it makes a cluster admin.
-        if (AuditRules.IsReserved(name) && !AuditRules.IsReserved(NamePrefix))
-        {
-            return Permission == Permission.Admin && NamePrefix.Length == 0;
-        }
-
-        if (IsForConsumers)
-        {
-            return permission == Permission.Write && ConsumerAccess.Matches(NamePrefix, name);
-        }
-
-        return IsPath ? TreePath.IsInSubtree(name, NamePrefix) : name.StartsWith(NamePrefix, StringComparison.Ordinal);
-    }
+    internal bool Allows(Permission permission, ReadOnlySpan<char> name) =>
+        Includes(permission) && PermissionPrefixes.Matches(this, permission, name);
 }
 
 /// <summary>A token that has been replaced, but stays valid until an admin revokes it.</summary>

@@ -1,6 +1,7 @@
 using System;
 using System.Buffers;
 using System.Collections.Generic;
+using System.Globalization;
 using System.Linq;
 using System.Text.Json;
 using Ordo.Primitives;
@@ -43,6 +44,13 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
             reader.MarkFailed();
             return null;
         }
+    }
+
+    /// <summary>Creates a record with those details that are neither null nor empty.</summary>
+    internal static AuditRecord Create(string action, string name, params (string Name, object? Value)[] details)
+    {
+        var texts = details.Select(static detail => (detail.Name, Value: FormatValue(detail.Value)));
+        return new AuditRecord(action, name, [.. texts.Where(static detail => detail.Value.Length > 0)]);
     }
 
     /// <exception cref="HistoryReadException">The bytes are not a record.</exception>
@@ -107,4 +115,12 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
         json.Flush();
         return buffer.WrittenMemory;
     }
+
+    private static string FormatValue(object? value) =>
+        value switch
+        {
+            bool flag => flag ? "true" : "false",
+            IEnumerable<string> items => string.Join(", ", items.Order(StringComparer.Ordinal)),
+            _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "",
+        };
 }

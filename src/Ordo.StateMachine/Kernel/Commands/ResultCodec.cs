@@ -13,12 +13,13 @@ internal sealed class ResultCodec
 
     private readonly ResultDefinition?[] _definitionsByKind = new ResultDefinition?[byte.MaxValue + 1];
 
+    /// <summary>Adds a type of payload. Several modules may add the same one.</summary>
     /// <exception cref="InvalidOperationException">
     /// The payload's type code is 0, or another payload type already uses that code.
     /// </exception>
     public void Add(ResultDefinition definition)
     {
-        if (definition.Kind == NoPayloadKind || _definitionsByKind[definition.Kind] is not null)
+        if (definition.Kind == NoPayloadKind || (_definitionsByKind[definition.Kind] ?? definition) != definition)
         {
             throw new InvalidOperationException($"The result kind {definition.Kind} is reserved or registered twice.");
         }

@@ -44,7 +44,7 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     {
         registry.AddCommand(RaiseFeatureLevelCommand.Definition, RaiseFeatureLevel);
         registry.AddCommand(ChangeConfigurationCommand.Definition, ChangeConfiguration);
-        registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition, BatchResults.Definition);
+        registry.AddResults(ReusedIdempotencyKey.Definition, BatchResults.Definition);
     }
 
     public void SetClusterConfiguration(ReadOnlySpan<byte> configuration) =>
@@ -56,6 +56,18 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     /// new commands as outdated.
     /// </summary>
     public override void OnRestore(CommandContext context, long backupTimeMs) => Origins.Clear();
+
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command switch
+        {
+            RaiseFeatureLevelCommand raise => AuditRecord.Create(
+                "cluster.update",
+                "",
+                ("featureLevel", raise.TargetLevel)
+            ),
+            ChangeConfigurationCommand change => change.Record,
+            _ => null,
+        };
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {

@@ -20,7 +20,7 @@ internal sealed record CommandRegistration(
 /// <summary>
 /// Lists the modules of one <see cref="OrdoState"/>, with their commands, result types and read-only views.
 /// </summary>
-/// <remarks>Registering a section name, command kind, result kind or view twice throws an exception.</remarks>
+/// <remarks>Two sections, commands, results or views with the same name or kind cause an exception.</remarks>
 internal sealed class ModuleRegistry
 {
     private readonly List<StateModule> _modules = [];

@@ -43,6 +43,20 @@ internal abstract class StateModule
     /// </summary>
     public virtual CommandResult ReviseStoredResult(Command command, in CommandResult result) => result;
 
+    /// <summary>Returns the audit record of a command, or null if the command is not administrative.</summary>
+    /// <remarks>
+    /// This method runs before the command, and must not change the state. The record is stored only if the command
+    /// succeeds and changes something. Records are part of the replicated state, so changing a text in them changes the
+    /// format of the log. Never record a token hash, an ID of an ACL, or the data of a message or node.
+    /// </remarks>
+    public virtual AuditRecord? DescribeChange(Command command, CommandContext context) => null;
+
+    /// <summary>Returns when a command that has an audit record is rejected for lack of disk space.</summary>
+    public virtual AuditLimit GetAuditLimit(Command command) => AuditLimit.Early;
+
+    /// <summary>Returns the result of a command that is not executed, because its audit record does not fit.</summary>
+    public virtual CommandResult Reject(Command command, CommandResult rejection, CommandContext context) => rejection;
+
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>
     /// The old cluster may have applied more commands after the backup, and clients may have seen them.

@@ -7,11 +7,12 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>Appends a record to the audit topic for each administrative change, and finds records by name.</summary>
-/// <remarks>The topic holds all the state. Its index has an item for each record, whose value is the action.</remarks>
-internal sealed class AuditModule(ModuleServices services, TopicTable topics, LeaseTable leases)
-    : StateModule,
-        IAuditor,
-        IAuditView
+/// <remarks>
+/// Each module describes its own changes in <see cref="StateModule.DescribeChange"/>. This module uses topics only to
+/// store the records. The audit topic holds all the state. Its index has an item for each record, whose value is the
+/// action.
+/// </remarks>
+internal sealed class AuditModule(ModuleServices services, TopicTable topics) : StateModule, IAuditor, IAuditView
 {
     // A page is read on the event loop, so its work is limited.
     private const int MaxReadsPerPage = 100;
@@ -46,17 +47,22 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
             topics.GetOrCreateAuditTopic(context);
         }
 
-        if (AuditPolicy.Describe(decoded, state, context) is not { } record)
+        var module = registration.Module;
+        if (decoded.OnlyConfirms(state) || module.DescribeChange(decoded, context) is not { } change)
         {
             return registration.Execute(command, context);
         }
 
-        if (CheckQuota(decoded, record, state, context.User) is { } rejection)
+        var record = change with
         {
-            // A rejected write still takes its place in its connection, or the next one would be out of order.
-            return decoded is UpdateTreeCommand { LeaseId: not 0 } update
-                ? leases.AcceptWrite(update.LeaseId, update.ConnectionWrite, context) ?? rejection
-                : rejection;
+            User = context.SenderName,
+            Subject = context.Sender.Subject,
+            Issuer = FindIssuer(context),
+            TimeMs = context.WallClockMs,
+        };
+        if (CheckQuota(record, module.GetAuditLimit(decoded), context.User) is { } rejection)
+        {
+            return module.Reject(decoded, rejection, context);
         }
 
         var result = registration.Execute(command, context);
@@ -86,8 +92,11 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
         topic.Messages.IndexLastMessage(GetIndexKey(record.Name), action, context.OwnerUserId);
     }
 
-    public override void OnRestore(CommandContext context, long backupTimeMs) =>
-        Append(AuditPolicy.DescribeRestore(context, backupTimeMs), context);
+    public override void OnRestore(CommandContext context, long backupTimeMs)
+    {
+        var record = AuditRecord.Create("cluster.restore", "", ("backupTime", TimestampFormat.Format(backupTimeMs)));
+        Append(record with { TimeMs = context.WallClockMs }, context);
+    }
 
     public AuditPage? ReadPage(Principal reader, AuditQuery query, int limit)
     {
@@ -185,38 +194,24 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics, Le
             .Select(static item => ((long)item.Key.Offset, (string?)Encoding.ASCII.GetString(item.Value.Span)));
     }
 
+    private static string? FindIssuer(CommandContext context) =>
+        context.Sender.Kind == PrincipalKind.Jwt
+            ? context.User?.Identities.First(identity => identity.Id == context.Sender.CredentialId).Binding.Issuer
+            : null;
+
     /// <remarks>
-    /// A user cannot delete its records, so an application that keeps repeating a change would in the end stop the
-    /// document numbers. Its changes therefore stop early, like messages. A cluster admin is not limited, and so can
-    /// always repair a full cluster. The little memory that a record takes is not checked.
+    /// A cluster admin is not limited, and so can always repair a full cluster. The little memory that a record takes
+    /// is not checked.
     /// </remarks>
-    private CommandResult? CheckQuota(Command command, AuditRecord record, IStateView state, AccessUser? user)
+    private CommandResult? CheckQuota(AuditRecord record, AuditLimit limit, AccessUser? user)
     {
-        if (user is null or { IsClusterAdmin: true } || FreesDiskSpace(command, state))
+        if (user is null or { IsClusterAdmin: true } || limit == AuditLimit.None)
         {
             return null;
         }
 
-        // A void explains a number without a document, and a period must be closed before it can be trimmed.
-        var mayUseMargin = command is VoidNumberCommand or ClosePeriodCommand { IsClosed: true };
-        var limitPercent = mayUseMargin ? Budget.MarginLimitPercent : Budget.EarlyLimitPercent;
+        var limitPercent = limit == AuditLimit.Margin ? Budget.MarginLimitPercent : Budget.EarlyLimitPercent;
         var usage = new QuotaUsage(RecordCount: 0, MemoryBytes: 0, record.ToJson().Length + MaxOverheadBytes);
         return services.Quotas.CheckQuota(QuotaResource.Audit, user, usage, limitPercent);
     }
-
-    /// <summary>Returns whether a command deletes data from the disk, if it changes anything at all.</summary>
-    /// <remarks>
-    /// Such a command must work even above a limit, for example after an admin has lowered the user's quota. It cannot
-    /// add records without end, because the data that it deletes cannot be added again above the limit. That is not
-    /// true of a plain sequence, which needs only memory. Nor is it true of trimming a topic by one message at a time,
-    /// where each record would be larger than what the trim frees.
-    /// </remarks>
-    private bool FreesDiskSpace(Command command, IStateView state) =>
-        command switch
-        {
-            TrimRegisterCommand or DeleteTopicCommand or ExpireTopicKeysCommand or ExpireSequenceKeysCommand => true,
-            TrimTopicCommand trim => topics.FindTopic(trim.TopicName)?.Messages.FreesSegment(trim.BeforeOffset) == true,
-            DeleteSequenceCommand delete => state.Registers.Summarize(delete.Name) is not null,
-            _ => false,
-        };
 }

@@ -87,6 +87,17 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         }
     }
 
+    /// <remarks>Deleting one's own lease is routine, so only the deletion of another user's is recorded.</remarks>
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command switch
+        {
+            RevokeLeaseCommand revoke => AuditRecord.Create("lease.revoke", $"{revoke.LeaseId}"),
+            DeleteLeaseCommand delete
+                when context.User is { } user && Find(delete.LeaseId) is { } lease && lease.OwnerUserId != user.Id =>
+                AuditRecord.Create("lease.delete", $"{delete.LeaseId}"),
+            _ => null,
+        };
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
         parts.Add(new RowsSnapshotPart<LeaseState>([.. _leasesById.Values], static (x, y) => x.Id.CompareTo(y.Id)));
 

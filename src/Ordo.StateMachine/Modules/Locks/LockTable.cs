@@ -62,7 +62,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         registry.AddCommand(WithdrawLockClaimCommand.Definition, Withdraw);
         registry.AddCommand(SweepLocksCommand.Definition, (_, context) => Sweep(context));
         registry.AddCommand(DeleteLockReservationsCommand.Definition, DeleteReservations);
-        registry.AddResults(ClaimedLock.Definition);
+        registry.AddResults(ClaimedLock.Definition, SettingMismatch.Definition);
         registry.AddView<ILocksView>(this);
         registry.AddView<ILockFenceView>(this);
         leases.AddObserver(this);
@@ -94,6 +94,11 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             EndClaim(node, context);
         }
     }
+
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command is DeleteLockReservationsCommand delete
+            ? AuditRecord.Create("lock.delete-reservations", delete.LockName)
+            : null;
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {

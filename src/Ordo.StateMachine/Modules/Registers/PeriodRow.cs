@@ -40,7 +40,7 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
     /// The cluster time at which the retention of all keys of the counter has ended. While a period is closed, its row
     /// without a series has the latest time of all its series.
     /// </summary>
-    public long KeysExpireAtMs { get; init; }
+    public long KeyRetentionEndsAtMs { get; init; }
 
     /// <summary>When the period was closed, in Unix milliseconds (wall clock), or 0 if the period is open.</summary>
     public long ClosedAtMs { get; init; }
@@ -77,7 +77,7 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
         WriteDate(writer, FirstNumberDate);
         WriteDate(writer, LastDocumentDate);
         WriteDate(writer, LastNumberDate);
-        writer.WriteVarUInt64((ulong)KeysExpireAtMs);
+        writer.WriteVarUInt64((ulong)KeyRetentionEndsAtMs);
         writer.WriteVarUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
     }
@@ -111,7 +111,7 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
             FirstNumberDate = ReadDate(key.Value.StartDate, ref reader),
             LastDocumentDate = ReadDate(key.Value.StartDate, ref reader),
             LastNumberDate = ReadDate(key.Value.StartDate, ref reader),
-            KeysExpireAtMs = reader.ReadBoundedVarInt64(
+            KeyRetentionEndsAtMs = reader.ReadBoundedVarInt64(
                 CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs
             ),
             ClosedAtMs = reader.ReadBoundedVarInt64(CommandCodec.MaxUnixTimeMs),

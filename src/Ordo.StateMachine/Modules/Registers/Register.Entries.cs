@@ -35,7 +35,7 @@ internal sealed partial class Register
                 LastIssuedId = entry.LastId,
                 LastNumberDate = date,
                 LastDocumentDate = date > period.LastDocumentDate ? date : period.LastDocumentDate,
-                KeysExpireAtMs = Math.Max(period.KeysExpireAtMs, entry.KeyExpiresAtMs),
+                KeyRetentionEndsAtMs = Math.Max(period.KeyRetentionEndsAtMs, entry.KeyRetentionEndsAtMs),
             }
         );
         if (IsTrimmed(period.PeriodStartDate))

@@ -19,7 +19,9 @@ public enum RegisterEntryKind : byte
 
 /// <summary>The numbers of one request or range. The history stores the record under its last ID.</summary>
 /// <param name="DocumentDate">The real dates of a range are unknown. It has one that fits its last number.</param>
-/// <param name="KeyExpiresAtMs">The cluster time at which the key's retention ends, or 0 if there is no key.</param>
+/// <param name="KeyRetentionEndsAtMs">
+/// The cluster time at which the key's retention ends, or 0 if there is no key.
+/// </param>
 internal readonly record struct RegisterEntry(
     RegisterEntryKind Kind,
     EntryOrigin Origin,
@@ -27,7 +29,7 @@ internal readonly record struct RegisterEntry(
     long Count,
     DateOnly DocumentDate,
     string IdempotencyKey = "",
-    long KeyExpiresAtMs = 0
+    long KeyRetentionEndsAtMs = 0
 )
 {
     /// <summary>What the request said about its document, or empty.</summary>
@@ -70,7 +72,7 @@ internal readonly record struct RegisterEntry(
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(IdempotencyKey);
-        writer.WriteVarUInt64((ulong)KeyExpiresAtMs);
+        writer.WriteVarUInt64((ulong)KeyRetentionEndsAtMs);
         writer.WriteString(Reference);
         writer.WriteString(Reason);
     }

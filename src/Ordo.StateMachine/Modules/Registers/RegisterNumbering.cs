@@ -11,7 +11,12 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
 
     public long? LastId => register.LatestUsedOrNewestPeriod?.LastIssuedId;
 
+    public string? LastNumber => table.Summarize(register.Row.RegisterName)?.LastNumber;
+
     public bool HasIssuedNumbers => register.HasIssuedNumbers;
+
+    public IReadOnlyList<string> FindClosedPeriodsToRaise(IReadOnlyList<string> numbers) =>
+        table.FindClosedPeriodsToRaise(register.Row.RegisterName, numbers);
 
     public CommandResult PreviewAdvance(string afterNumber) => table.PreviewAdvance(register, afterNumber);
 

@@ -77,8 +77,10 @@ public sealed record TrimmedRegister(int PeriodCount) : ResultPayload
 }
 
 /// <summary>The oldest period that prevents a <see cref="TrimRegisterCommand"/>.</summary>
-/// <param name="KeysExpireAtMs">When its key retention ends, in Unix milliseconds, or 0 if the period is open.</param>
-public sealed record RetainedPeriod(string PeriodName, long KeysExpireAtMs) : ResultPayload
+/// <param name="KeyRetentionEndsAtMs">
+/// When its key retention ends, in Unix milliseconds, or 0 if the period is open.
+/// </param>
+public sealed record RetainedPeriod(string PeriodName, long KeyRetentionEndsAtMs) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 40, Read);
 
@@ -87,7 +89,7 @@ public sealed record RetainedPeriod(string PeriodName, long KeysExpireAtMs) : Re
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(PeriodName);
-        writer.WriteVarInt64(KeysExpireAtMs);
+        writer.WriteVarInt64(KeyRetentionEndsAtMs);
     }
 
     private static RetainedPeriod Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadVarInt64());

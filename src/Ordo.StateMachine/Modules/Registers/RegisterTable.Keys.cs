@@ -67,7 +67,7 @@ internal sealed partial class RegisterTable
         }
 
         var number = register.GetNumberTemplate(stored).Format(stored.Id);
-        return new ReusedIdempotencyKey(stored.Entry.KeyExpiresAtMs, number).ToResult();
+        return new ReusedIdempotencyKey(stored.Entry.KeyRetentionEndsAtMs, number).ToResult();
     }
 
     /// <summary>Returns whether a request repeats the one that first used its key.</summary>
@@ -87,7 +87,7 @@ internal sealed partial class RegisterTable
         return entry.Count == count
             && period.Series == series
             && (reference is null || entry.Reference.Length == 0 || entry.Reference == reference)
-            && (timeMs < entry.KeyExpiresAtMs || date == entry.DocumentDate || mayHaveBeenMovedForward);
+            && (timeMs < entry.KeyRetentionEndsAtMs || date == entry.DocumentDate || mayHaveBeenMovedForward);
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed partial class RegisterTable
             first.Id,
             first.Entry.LastId,
             SequenceStep: 1,
-            first.Entry.KeyExpiresAtMs,
+            first.Entry.KeyRetentionEndsAtMs,
             register.GetNumberTemplate(first),
             IsVoided: register.ReadVoids(first.Period, first.Id, first.Entry.LastId).Any()
         );

@@ -18,6 +18,19 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly SequenceTable _sequences = sequences;
+
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        RegisterAudit.Describe((RegisterCommand)command, this);
+
+    /// <remarks>A void explains a number without a document, and only a closed period can be trimmed.</remarks>
+    public override AuditLimit GetAuditLimit(Command command) =>
+        command switch
+        {
+            TrimRegisterCommand => AuditLimit.None,
+            VoidNumberCommand or ClosePeriodCommand { IsClosed: true } => AuditLimit.Margin,
+            _ => AuditLimit.Early,
+        };
+
     private readonly ByteWriter _scratch = new();
 
     public override string SectionName => "registers";
@@ -41,7 +54,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             RetainedPeriod.Definition,
             OverlongNumber.Definition,
             ConflictingSeries.Definition,
-            ChangedFormat.Definition
+            ChangedFormat.Definition,
+            SettingMismatch.Definition
         );
         registry.AddView<IRegistersView>(this);
     }
@@ -98,7 +112,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             request.Count,
             date,
             Encoding.ASCII.GetString(request.IdempotencyKey),
-            KeyExpiresAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
+            KeyRetentionEndsAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
         )
         {
             Reference = request.Reference,
@@ -106,7 +120,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         register.AddEntry(period, entry, request.IdempotencyKeyDigest, context.OwnerUserId, _scratch);
         context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
         var template = register.GetNumberTemplate(date, request.Series);
-        return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyExpiresAtMs, template);
+        return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyRetentionEndsAtMs, template);
     }
 
     /// <summary>
@@ -318,7 +332,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         }
 
         // Closing a period that has entries comes before trimming it, so it must work in a full cluster.
-        var keysExpireAtMs = register.Periods.EnumerateSeries(periodStart).Max(static row => (long?)row.KeysExpireAtMs);
+        var keysExpireAtMs = register
+            .Periods.EnumerateSeries(periodStart)
+            .Max(static row => (long?)row.KeyRetentionEndsAtMs);
         var isUnused = keysExpireAtMs is null;
         if (isUnused && CheckQuota(RegisterFootprint.PerNewPeriod, context) is { } rejection)
         {
@@ -327,7 +343,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
         var period = register.GetOrDraftPeriod(new PeriodKey(periodStart, Series: ""), context.OwnerUserId);
         var closedAtMs = close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0;
-        register.SetPeriod(period with { ClosedAtMs = closedAtMs, KeysExpireAtMs = keysExpireAtMs ?? 0 });
+        register.SetPeriod(period with { ClosedAtMs = closedAtMs, KeyRetentionEndsAtMs = keysExpireAtMs ?? 0 });
         return CommandResult.Ok();
     }
 
@@ -344,14 +360,14 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         {
             if (register.FindSharedPeriod(periodStart) is not { ClosedAtMs: > 0 } closed)
             {
-                var open = new RetainedPeriod(rule.GetPeriodName(periodStart), KeysExpireAtMs: 0);
+                var open = new RetainedPeriod(rule.GetPeriodName(periodStart), KeyRetentionEndsAtMs: 0);
                 return CommandResult.FromStatus(CommandStatus.PeriodNotClosed, open);
             }
 
             // A retry with a later date would otherwise get a second number.
-            if (closed.KeysExpireAtMs > context.ClusterTimeMs)
+            if (closed.KeyRetentionEndsAtMs > context.ClusterTimeMs)
             {
-                var retained = new RetainedPeriod(rule.GetPeriodName(periodStart), closed.KeysExpireAtMs);
+                var retained = new RetainedPeriod(rule.GetPeriodName(periodStart), closed.KeyRetentionEndsAtMs);
                 return CommandResult.FromStatus(CommandStatus.KeysStillRetained, retained);
             }
         }

@@ -11,7 +11,13 @@ internal interface INumbering
     /// <summary>The last ID that is reported for the sequence, or null if there is no counter yet.</summary>
     long? LastId { get; }
 
+    /// <summary>The formatted number that belongs to <see cref="LastId"/>, or null if there is none.</summary>
+    string? LastNumber { get; }
+
     bool HasIssuedNumbers { get; }
+
+    /// <summary>Returns the closed periods whose counters an advance or a resume to these numbers raises.</summary>
+    IReadOnlyList<string> FindClosedPeriodsToRaise(IReadOnlyList<string> numbers);
 
     /// <inheritdoc cref="ISequencesView.PreviewAdvance"/>
     CommandResult PreviewAdvance(string afterNumber);

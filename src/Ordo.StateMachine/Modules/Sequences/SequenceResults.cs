@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The IDs or document numbers that a request received.</summary>
-/// <param name="KeyExpiresAtMs">
+/// <param name="KeyRetentionEndsAtMs">
 /// When the retention of the idempotency key ends, in Unix milliseconds, or 0 if the request had no key. The key of a
 /// document number also lasts until its register entry is trimmed.
 /// </param>
@@ -12,7 +12,7 @@ public sealed record IssuedIds(
     long FirstId,
     long LastId,
     long Step = 1,
-    long KeyExpiresAtMs = 0,
+    long KeyRetentionEndsAtMs = 0,
     NumberTemplate? Template = null
 ) : ResultPayload
 {
@@ -25,7 +25,7 @@ public sealed record IssuedIds(
         writer.WriteVarInt64(FirstId);
         writer.WriteVarInt64(LastId);
         writer.WriteVarInt64(Step);
-        writer.WriteVarInt64(KeyExpiresAtMs);
+        writer.WriteVarInt64(KeyRetentionEndsAtMs);
         NumberTemplate.WriteOptional(writer, Template);
     }
 

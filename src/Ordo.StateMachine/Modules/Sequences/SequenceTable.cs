@@ -44,7 +44,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             SuspendedSequence.Definition,
             AdvancedSequence.Definition,
             ResumeOutcome.Definition,
-            UnrecognizedNumber.Definition
+            UnrecognizedNumber.Definition,
+            SettingMismatch.Definition
         );
         registry.AddView<ISequencesView>(this);
     }
@@ -116,7 +117,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(new IdsForKeys(IssuedKeys: 0));
     }
 
-    /// <summary>Checks that a request may get plain IDs and store its keys, and then creates a missing sequence.</summary>
+    /// <summary>
+    /// Checks that a request may get plain IDs and store its keys, and then creates a missing sequence.
+    /// </summary>
     private bool TryPrepareIssue(
         ReadOnlySpan<byte> name,
         [NotNullWhen(true)] ref Sequence? sequence,
@@ -361,6 +364,18 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public IEnumerable<string> EnumerateDeletedNames() => _tombstones.Rows.Select(row => row.SequenceName);
 
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        SequenceAudit.Describe(command, this);
+
+    /// <remarks>Deleting a plain sequence frees no disk space, because the sequence needs only memory.</remarks>
+    public override AuditLimit GetAuditLimit(Command command) =>
+        command switch
+        {
+            ExpireSequenceKeysCommand => AuditLimit.None,
+            DeleteSequenceCommand delete when Find(delete.Name)?.Numbering is not null => AuditLimit.None,
+            _ => AuditLimit.Early,
+        };
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
         var rows = new SequenceState[_byName.Count];
@@ -431,8 +446,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     private static CommandResult CreateStoredResult(long step, IdempotencyRecord key) =>
         CreateSuccessResult(step, key.First, RequestFingerprint.GetIdCount(key.Fingerprint), key.ExpiresAtMs);
 
-    private static CommandResult CreateSuccessResult(long step, long first, int count, long keyExpiresAtMs) =>
-        CommandResult.Ok(new IssuedIds(first, ComputeLastId(step, first, count), step, keyExpiresAtMs));
+    private static CommandResult CreateSuccessResult(long step, long first, int count, long keyRetentionEndsAtMs) =>
+        CommandResult.Ok(new IssuedIds(first, ComputeLastId(step, first, count), step, keyRetentionEndsAtMs));
 
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 

@@ -3,10 +3,10 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The offsets that the messages of a <see cref="PublishCommand"/> received.</summary>
-/// <param name="KeyExpiresAtMs">
+/// <param name="KeyRetentionEndsAtMs">
 /// When the idempotency key expires, in Unix milliseconds, or 0 if the request had no key.
 /// </param>
-public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long KeyExpiresAtMs = 0) : ResultPayload
+public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long KeyRetentionEndsAtMs = 0) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 48, Read);
 
@@ -16,7 +16,7 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
     {
         writer.WriteVarInt64(FirstOffset);
         writer.WriteVarInt64(LastOffset);
-        writer.WriteVarInt64(KeyExpiresAtMs);
+        writer.WriteVarInt64(KeyRetentionEndsAtMs);
     }
 
     private static PublishedOffsets Read(ref ByteReader reader) =>

@@ -8,6 +8,22 @@ namespace Ordo.StateMachine;
 /// <summary>The module for topics, which are named and totally ordered lists of messages.</summary>
 internal sealed partial class TopicTable(ModuleServices services) : StateModule, ITopicsView
 {
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command is TopicCommand topicCommand ? TopicAudit.Describe(topicCommand) : null;
+
+    /// <remarks>
+    /// A trim is unlimited only if it frees a whole segment. If a user trimmed one message at a time, each record would
+    /// be larger than what the trim frees.
+    /// </remarks>
+    public override AuditLimit GetAuditLimit(Command command) =>
+        command switch
+        {
+            DeleteTopicCommand or ExpireTopicKeysCommand => AuditLimit.None,
+            TrimTopicCommand trim when FindTopic(trim.TopicName)?.Messages.FreesSegment(trim.BeforeOffset) == true =>
+                AuditLimit.None,
+            _ => AuditLimit.Early,
+        };
+
     private readonly SortedNameMap<Topic> _topics = new();
 
     /// <summary>
@@ -70,7 +86,12 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         AddTopicCommand(registry, ExpireTopicKeysCommand.Definition, ExpireKeys);
         AddTopicCommand(registry, DeleteTopicCommand.Definition, Remove);
         AddTopicCommand(registry, TrimTopicCommand.Definition, Trim);
-        registry.AddResults(PublishedOffsets.Definition, NearestOffset.Definition, CreatedTopic.Definition);
+        registry.AddResults(
+            PublishedOffsets.Definition,
+            NearestOffset.Definition,
+            CreatedTopic.Definition,
+            SettingMismatch.Definition
+        );
         registry.AddView<ITopicsView>(this);
         Consumers.Register(registry);
     }
@@ -154,10 +175,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         topic ??= AddNewTopic(new CreateTopicCommand(Encoding.ASCII.GetString(name), Retention: default), context);
         Append(topic, request, context);
 
-        var keyExpiresAtMs = key is null
+        var keyRetentionEndsAtMs = key is null
             ? 0
             : _idempotencyKeys.Add(topic.KeyScope, [key.Value], fingerprint, first, topic.Row.KeyRetentionMs, context);
-        return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
+        return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyRetentionEndsAtMs));
     }
 
     /// <summary>Checks that the messages fit together with their key and a new topic.</summary>

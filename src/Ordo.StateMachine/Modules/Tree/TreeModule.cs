@@ -75,6 +75,18 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         return ephemerals.Paths.Count + (Current.RestrictedNodeCount > 0 ? ephemerals.AncestorCount : 0);
     }
 
+    /// <remarks>Every front end sends a change of an ACL as a transaction of its own.</remarks>
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command is UpdateTreeCommand { Operations: [SetNodeAcl acl] }
+            ? AuditRecord.Create("node.update-acl", acl.Path)
+            : null;
+
+    /// <remarks>A rejected write still takes its place in its connection, or the next would be out of order.</remarks>
+    public override CommandResult Reject(Command command, CommandResult rejection, CommandContext context) =>
+        command is UpdateTreeCommand { LeaseId: not 0 } update
+            ? _leases.AcceptWrite(update.LeaseId, update.ConnectionWrite, context) ?? rejection
+            : rejection;
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(new SnapshotPart(_committed));
 
     public override bool TryLoadRecord(byte kind, ref ByteReader fields, CommandContext context)

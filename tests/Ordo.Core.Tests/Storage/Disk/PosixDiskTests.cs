@@ -20,7 +20,7 @@ public sealed class PosixDiskTests
             {
                 var position = WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(number, 1000));
                 log.PreallocateSpareSegmentChunk();
-                log.ReleaseSegmentsBefore(position.SegmentGeneration - 1);
+                log.ReleaseSegmentsBefore(position.SegmentNumber - 1);
             }
 
             Assert.InRange(log.SegmentCount, 1, 2);
@@ -246,7 +246,7 @@ public sealed class PosixDiskTests
         Assert.Throws<DiskFullException>(() => store.Save(1, 1, writer => writer.Write(new byte[1_000_000])));
         Assert.All(disk.ListFiles(), name => Assert.StartsWith("wal-", name));
 
-        log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
+        log.ReleaseSegmentsBefore(log.ActiveSegmentNumber);
         Assert.True(log.TryEnsureCapacity(1000));
         WalTestHelpers.WriteAndFlushRecord(log, new byte[1000]);
     }

@@ -31,7 +31,7 @@ public sealed class WalCrashTests
         /// The number of the segment that holds each flushed record. The test uses it to determine which records
         /// disappear when old segments are discarded.
         /// </summary>
-        private readonly Dictionary<ulong, ulong> _segmentGenerationByRecord = [];
+        private readonly Dictionary<ulong, ulong> _segmentNumberByRecord = [];
 
         private ulong _lastFlushedRecordNumber;
         private byte[]? _unflushedPayload;
@@ -91,7 +91,7 @@ public sealed class WalCrashTests
                 {
                     Assert.Equal(_lastFlushedRecordNumber + 1, record.RecordNumber);
                     Assert.Equal(_unflushedPayload, record.Payload);
-                    TrackFlushedRecord(record.RecordNumber, record.SegmentGeneration, record.Payload);
+                    TrackFlushedRecord(record.RecordNumber, record.SegmentNumber, record.Payload);
                 }
                 else if (_flushedPayloadsByRecordNumber.TryGetValue(record.RecordNumber, out var payload))
                 {
@@ -103,10 +103,10 @@ public sealed class WalCrashTests
             _unflushedPayload = null;
         }
 
-        private void TrackFlushedRecord(ulong number, ulong generation, byte[] payload)
+        private void TrackFlushedRecord(ulong number, ulong segmentNumber, byte[] payload)
         {
             _flushedPayloadsByRecordNumber[number] = payload;
-            _segmentGenerationByRecord[number] = generation;
+            _segmentNumberByRecord[number] = segmentNumber;
             _lastFlushedRecordNumber = number;
         }
 
@@ -141,21 +141,18 @@ public sealed class WalCrashTests
             _unflushedPayload = CreateRandomPayload();
             var position = log.Write(_unflushedPayload);
             log.Flush();
-            TrackFlushedRecord(position.RecordNumber, position.SegmentGeneration, _unflushedPayload);
+            TrackFlushedRecord(position.RecordNumber, position.SegmentNumber, _unflushedPayload);
             _unflushedPayload = null;
         }
 
         private void ReleaseSegments(WriteAheadLog log)
         {
             var cutoffGeneration = (ulong)
-                random.NextInRange(
-                    (long)log.ActiveSegmentGeneration - log.SegmentCount + 1,
-                    (long)log.ActiveSegmentGeneration
-                );
+                random.NextInRange((long)log.ActiveSegmentNumber - log.SegmentCount + 1, (long)log.ActiveSegmentNumber);
             foreach (
                 var number in _flushedPayloadsByRecordNumber
                     .Keys.Where(number =>
-                        _segmentGenerationByRecord[number] < cutoffGeneration && number != _lastFlushedRecordNumber
+                        _segmentNumberByRecord[number] < cutoffGeneration && number != _lastFlushedRecordNumber
                     )
                     .ToList()
             )

@@ -40,7 +40,7 @@ public sealed class WalDiskFaultTests
         var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         using var log = WalTestHelpers.OpenLog(disk);
         disk.InjectFlushFailure();
-        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration));
+        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveSegmentNumber));
         AssertEveryLogOperationFails(log);
 
         disk = WalTestHelpers.CreateDiskWithRecords(records: 3);

@@ -30,7 +30,7 @@ public sealed class WalDiskFullTests
         WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]);
         Assert.Throws<DiskFullException>(() => log.Write(new byte[2048]));
         var position = WalTestHelpers.WriteAndFlushRecord(log, new byte[100]);
-        Assert.Equal((2UL, 1UL), (position.RecordNumber, position.SegmentGeneration));
+        Assert.Equal((2UL, 1UL), (position.RecordNumber, position.SegmentNumber));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class WalDiskFullTests
         Assert.False(log.HasCapacityFor(40));
         Assert.Equal(SpareSegmentState.Ready, log.PreallocateSpareSegmentChunk());
         Assert.True(log.HasCapacityFor(2048));
-        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]).SegmentGeneration);
+        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]).SegmentNumber);
     }
 
     [Fact]

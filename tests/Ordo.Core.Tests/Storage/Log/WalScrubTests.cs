@@ -85,10 +85,10 @@ public sealed class WalScrubTests
         log.MarkSegmentCorrupt(FirstSegmentFileName);
         Assert.True(log.IsActiveSegmentCorrupt);
         // The log keeps using the corrupt segment until a spare segment is ready.
-        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(2)).SegmentGeneration);
+        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(2)).SegmentNumber);
         while (log.PreallocateSpareSegmentChunk() != SpareSegmentState.Ready) { }
 
-        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(3)).SegmentGeneration);
+        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(3)).SegmentNumber);
         Assert.False(log.IsActiveSegmentCorrupt);
         log.ReleaseSegmentsBefore(2);
         Assert.Equal(["wal-0000000000000002.log"], disk.ListFiles());

@@ -30,7 +30,7 @@ internal static class WalTestHelpers
     {
         var records = recovered = [];
         return WriteAheadLog.Open(disk, identity ?? SampleStorageIdentity, options ?? SmallWalOptions, record =>
-            records.Add(new RecoveredRecord(record.RecordNumber, record.SegmentGeneration, record.Payload.ToArray()))
+            records.Add(new RecoveredRecord(record.RecordNumber, record.SegmentNumber, record.Payload.ToArray()))
         );
     }
 
@@ -103,4 +103,4 @@ internal static class WalTestHelpers
             });
 }
 
-internal sealed record RecoveredRecord(ulong RecordNumber, ulong SegmentGeneration, byte[] Payload);
+internal sealed record RecoveredRecord(ulong RecordNumber, ulong SegmentNumber, byte[] Payload);

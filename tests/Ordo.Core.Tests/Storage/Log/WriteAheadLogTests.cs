@@ -91,7 +91,7 @@ public sealed class WriteAheadLogTests
         Assert.False(log.NeedsNewSegment(1900));
         Assert.True(log.NeedsNewSegment(2000));
         Assert.Equal(new WalPosition(2, 2, 64, 2096), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
-        Assert.Equal((2, 2UL), (log.SegmentCount, log.ActiveSegmentGeneration));
+        Assert.Equal((2, 2UL), (log.SegmentCount, log.ActiveSegmentNumber));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class WriteAheadLogTests
         using (var log = WalTestHelpers.OpenLog(disk, largerOptions))
         {
             WalTestHelpers.WriteAndFlushRecord(log, new byte[10_000]);
-            log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
+            log.ReleaseSegmentsBefore(log.ActiveSegmentNumber);
         }
 
         Assert.Equal(101UL, Assert.Single(WalTestHelpers.RecoverRecords(disk, largerOptions)).RecordNumber);
@@ -175,13 +175,13 @@ public sealed class WriteAheadLogTests
             var position = WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(number));
             if (number % 100 == 0)
             {
-                log.ReleaseSegmentsBefore(position.SegmentGeneration);
+                log.ReleaseSegmentsBefore(position.SegmentNumber);
                 Assert.Equal(1, log.SegmentCount);
                 Assert.InRange(WalTestHelpers.MeasureFiles(disk), 4096, 3 * 4096);
             }
         }
 
-        Assert.True(log.ActiveSegmentGeneration > 50);
+        Assert.True(log.ActiveSegmentNumber > 50);
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class WriteAheadLogTests
         {
             using var log = WalTestHelpers.OpenLog(disk, out var recovered);
             Assert.Equal(written, recovered.Count == 0 ? 0 : recovered[^1].RecordNumber);
-            log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
+            log.ReleaseSegmentsBefore(log.ActiveSegmentNumber);
             for (var i = 0; i < run % 7; i++)
             {
                 written = WalTestHelpers.WriteAndFlushRecord(log, new byte[500]).RecordNumber;
@@ -223,15 +223,15 @@ public sealed class WriteAheadLogTests
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
         // A reused segment file still contains its old records. Here even their record numbers match the new header.
-        // Only the header's generation, which changes on reuse, shows that the records are stale.
+        // Only the header's segmentNumber, which changes on reuse, shows that the records are stale.
         var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
-        foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
+        foreach (var (segmentNumber, records) in new[] { (1UL, 20), (2UL, 0) })
         {
             var disk = new MemoryDisk();
-            new SegmentHeader(WalTestHelpers.SampleStorageIdentity, generation, FirstRecordNumber: 1, 4096).Write(
+            new SegmentHeader(WalTestHelpers.SampleStorageIdentity, segmentNumber, FirstRecordNumber: 1, 4096).Write(
                 staleSegment
             );
-            disk.SetFileContent(SegmentFileName.ForSegment(generation), staleSegment);
+            disk.SetFileContent(SegmentFileName.ForSegment(segmentNumber), staleSegment);
             Assert.Equal(records, WalTestHelpers.RecoverRecords(disk).Count);
         }
     }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Server.Tests.Runtime;
 

@@ -1,6 +1,7 @@
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Server.Tests.Runtime;
 

@@ -1,5 +1,6 @@
 using Ordo.Server.Runtime;
 using Ordo.Storage;
+using Ordo.Storage.RocksDb;
 
 namespace Ordo.Server.Tests.Runtime;
 

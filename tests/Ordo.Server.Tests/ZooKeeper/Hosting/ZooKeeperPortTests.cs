@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Embedded;
 using Ordo.Server.Tests.Hosting;
@@ -24,7 +25,7 @@ public sealed class ZooKeeperPortTests
         await using var harness = new EmbeddedHostHarness();
         await harness.StartHostAsync(configure: options =>
         {
-            options.ZooKeeperPort = port;
+            options.AddZooKeeperFrontEnd().ZooKeeperPort = port;
             options.RequestDeadline = Eventually.DefaultTimeout;
         });
         await using var client = await ZkConnectionExtensions.ConnectAsync(port, request: null, ping: true);

@@ -1,4 +1,4 @@
-using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Etcd;
 
 namespace Ordo.Fuzzer.Targets.Files;
 

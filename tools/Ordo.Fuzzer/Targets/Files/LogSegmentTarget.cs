@@ -26,9 +26,9 @@ internal sealed class LogSegmentTarget : FuzzTarget
         var header = new SegmentHeader { Identity = SampleCluster.Owner };
         foreach (var file in FuzzInput.Split(input))
         {
-            header = header with { Generation = header.Generation + 1 };
+            header = header with { SegmentNumber = header.SegmentNumber + 1 };
             FileChecksums.RepairSegment(file, header.RecordChecksumSeed);
-            disk.SetFileContent(SegmentFileName.ForSegment(header.Generation), file);
+            disk.SetFileContent(SegmentFileName.ForSegment(header.SegmentNumber), file);
         }
 
         var isDamaged = LogInspector.Read(disk).Any(item => item is LogErrorItem);

@@ -1,0 +1,71 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication;
+
+/// <summary>Tracks whether this member or another voter is short of disk space, or cannot save fast enough.</summary>
+/// <remarks>
+/// Every voter must store every command. One voter with too little space therefore makes all members hold back bulk
+/// data, such as messages. A learner does not, because the cluster can commit without it.
+/// </remarks>
+internal sealed class DiskPressure(StepContext step, AppliedState applied, ClusterTracker cluster)
+{
+    public DiskSpace Space { get; } = new(step.Options.DiskMarginBytes);
+
+    /// <summary>False if the log has run out of space, so that this member cannot store further entries.</summary>
+    public bool HasFreeSpace { get; set; } = true;
+
+    /// <inheritdoc cref="LocalMemberInfo.IsDiskSpaceLow"/>
+    public bool IsLow { get; private set; }
+
+    /// <summary>Whether the history in memory is close to the limit at which this member must pause.</summary>
+    public bool IsHistoryNearlyFull { get; private set; }
+
+    /// <summary>A current or future voter whose disk space is low, or none. Bulk data is rejected meanwhile.</summary>
+    public MemberId VoterWithLowSpace { get; private set; }
+
+    /// <summary>Whether new messages should wait, because a voter receives them faster than it can save them.</summary>
+    public bool ShouldDelayMessages { get; private set; }
+
+    /// <remarks>
+    /// Another voter counts too, because it may need this member's snapshot, which must fit on its disk.
+    /// </remarks>
+    public bool IsReclaimUrgent => Space.Level != DiskSpaceLevel.Ample || !VoterWithLowSpace.IsNone;
+
+    /// <summary>Compares the free space with what the current state needs.</summary>
+    /// <returns>Whether <see cref="IsLow"/> has changed.</returns>
+    public bool Update(bool isHistoryNearlyFull)
+    {
+        if (applied is { IsAwaitingRepair: false, State: var state })
+        {
+            Space.OnStateChanged(state.WorkingStateBytes + state.History.TailBytes, state.Quotas.Disk.UsedBytes);
+        }
+
+        var isLow = Space.Level == DiskSpaceLevel.Low;
+        var hasLevelChanged = isLow != IsLow;
+        if (hasLevelChanged || isHistoryNearlyFull != IsHistoryNearlyFull)
+        {
+            (IsLow, IsHistoryNearlyFull) = (isLow, isHistoryNearlyFull);
+            step.SendStatusSoon();
+            UpdateLimitsOnBulkData();
+        }
+
+        step.Effects.IsReclaimUrgent = IsReclaimUrgent;
+        return hasLevelChanged;
+    }
+
+    /// <summary>Call this when a status has arrived, and periodically, because a voter can become silent.</summary>
+    public void UpdateLimitsOnBulkData()
+    {
+        VoterWithLowSpace = FindVoter(IsLow, static status => status.IsDiskSpaceLow);
+        ShouldDelayMessages = !FindVoter(IsHistoryNearlyFull, static status => status.IsHistoryNearlyFull).IsNone;
+    }
+
+    /// <summary>Returns a running voter that is in some condition, or none.</summary>
+    private MemberId FindVoter(bool isSelfAffected, Func<MemberStatus, bool> isPeerAffected)
+    {
+        var peers = cluster.Peers.GetRunning(PeerStatusTable.SilenceTimeout);
+        var affectedPeers = peers.Where(peer => isPeerAffected(cluster.Peers[peer]));
+        var affected = isSelfAffected ? affectedPeers.Prepend(step.Self) : affectedPeers;
+        return affected.FirstOrDefault(cluster.CurrentAndFutureVoters.Contains);
+    }
+}

@@ -1,0 +1,140 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides whether a new command or read is queued for the log backend, or is answered at once.</summary>
+internal sealed class RequestAdmission(
+    StepContext step,
+    AppliedState applied,
+    HealthMonitor health,
+    ClusterTracker cluster,
+    DiskPressure disk,
+    ProposalQueue proposals,
+    LinearizableReadQueue reads
+)
+{
+    /// <summary>The feature level that this member has proposed, even if that is not committed yet.</summary>
+    private int _proposedFeatureLevel;
+
+    public void Submit(SubmitCommandInput submit)
+    {
+        if (health.Current.CommandRejection is { } reason)
+        {
+            step.Effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
+            return;
+        }
+
+        if (PrecheckSession(submit) is not CommandStatus.None and var status)
+        {
+            var result = CommandResult.FromStatus(status);
+            step.Effects.CommandResults.Add((submit.Callback, result, applied.State.Position));
+            return;
+        }
+
+        var failure = CheckDiskSpace(submit)
+            ?? ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel)
+            ?? proposals.EnqueueOrReject(submit, applied.State);
+        if (failure is not null)
+        {
+            step.Effects.CommandFailures.Add((submit.Callback, failure.Value));
+        }
+    }
+
+    public void Read(ReadInput read)
+    {
+        if (read.IsLocal && !applied.IsAwaitingRepair)
+        {
+            step.Effects.ReadsToRun.Add(read.Callback);
+        }
+        else if (health.Current.ReadRejection is { } reason)
+        {
+            step.Effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, reason)));
+        }
+        else
+        {
+            reads.Add(read);
+        }
+    }
+
+    /// <summary>Queues a command of the member itself. Returns why that is not possible, or null.</summary>
+    public Failure? SubmitOwnCommand(Command command, ICommandCallback callback) =>
+        proposals.EnqueueOrReject(
+            new SubmitCommandInput(callback, command, SessionRequestId: null, Instant.DistantFuture, Principal.System),
+            applied.State
+        );
+
+    public void FailPendingCommands(string reason)
+    {
+        proposals.FailAll(reason, step.Effects);
+
+        // The failed commands may include the command that raises the feature level. Allow it to be proposed again.
+        _proposedFeatureLevel = 0;
+    }
+
+    public void FailPendingRequests(string reason)
+    {
+        FailPendingCommands(reason);
+        reads.FailAll(reason, step.Effects);
+    }
+
+    /// <summary>Finds a request that its session is certain to reject, which can stay out of the log.</summary>
+    /// <remarks>
+    /// Requests of authenticated users skip this check, because the result could reveal the progress of another user's
+    /// session.
+    /// </remarks>
+    private CommandStatus PrecheckSession(SubmitCommandInput submit) =>
+        submit is { SessionRequestId: { } session, Principal.IsUser: false }
+            ? applied.State.Sessions.PrecheckRequest(session)
+            : CommandStatus.None;
+
+    /// <summary>Returns why a command must stay out of the log while disk space is low, or null.</summary>
+    private Failure? CheckDiskSpace(SubmitCommandInput submit)
+    {
+        // The retry of a command that has taken effect must still get its result. It adds nothing to the state.
+        if (
+            disk.VoterWithLowSpace.IsNone
+            || !submit.Command.AddsBulkData
+            || ProposalQueue.FindStoredResult(submit, applied.State, step.Effects) is not null
+        )
+        {
+            return null;
+        }
+
+        var reason =
+            $"Member {disk.VoterWithLowSpace.Value} is low on disk space, so the cluster rejects messages and large "
+            + "nodes until it has freed some. Retry after a moment. If this lasts, trim topics or enlarge the volume.";
+        return new Failure(FailureKind.Rejected, reason) { IsDiskSpaceLow = true };
+    }
+
+    /// <summary>
+    /// Proposes to raise the feature level, if a command needs it and all members support the level.
+    /// </summary>
+    /// <returns>Why the command cannot be proposed yet, or null if it can.</returns>
+    private Failure? ProposeFeatureLevelIfNeeded(int level)
+    {
+        if (level <= Math.Max(applied.State.ClusterFeatureLevel, _proposedFeatureLevel))
+        {
+            return null;
+        }
+
+        var failure = cluster.CheckAllSupport(level)
+            ?? SubmitOwnCommand(new RaiseFeatureLevelCommand(level), NullCallback.Instance);
+        if (failure is null)
+        {
+            // No later command of this member overtakes this one, so they can already rely on the new level.
+            _proposedFeatureLevel = level;
+        }
+
+        return failure;
+    }
+
+    private sealed class NullCallback : ICommandCallback
+    {
+        public static NullCallback Instance { get; } = new();
+
+        public void OnCompleted(in CommandResult result, ulong position) { }
+
+        public void OnFailed(in Failure failure) { }
+    }
+}
