@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
 using Ordo.Server.Embedded;

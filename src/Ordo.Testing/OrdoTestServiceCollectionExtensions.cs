@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Ordo.Client;
-using Ordo.Server;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Storage;
@@ -60,6 +59,7 @@ public static class OrdoTestServiceCollectionExtensions
         options.Members.Clear();
         options.MemberId = OrdoTestMember.MemberId;
         options.ApiPort = 0;
+        options.ZooKeeperPort = 0;
         options.IsInitializedByHost = true;
         options.DataDirectory = "memory"; // This name only appears in log messages.
     }

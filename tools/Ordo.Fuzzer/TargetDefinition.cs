@@ -21,7 +21,7 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
         new("number-format", State, () => new NumberFormatTarget()),
         new("peer-message", Member, () => new PeerMessageTarget()),
         new("peer-connection", [.. Member, "Ordo.Server.Runtime"], () => new PeerConnectionTarget()),
-        new("log", [.. Member, "Ordo.Server.Backends"], () =>
+        new("log", [.. Member, "Ordo.Server.Etcd"], () =>
             new TargetGroup(new LogSegmentTarget(), new LogRecordTarget(), new EtcdBatchTarget())
         ),
         new("data-files", Member, () =>

@@ -3,7 +3,6 @@ using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Server;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Storage;

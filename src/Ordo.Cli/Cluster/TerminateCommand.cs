@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.Replication;
-using Ordo.Server;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Cluster;

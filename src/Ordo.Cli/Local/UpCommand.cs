@@ -6,7 +6,6 @@ using Ordo.Replication;
 using Ordo.Server;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
-using Ordo.Server.Runtime;
 using Ordo.Storage.RocksDb;
 
 namespace Ordo.Cli.Local;

@@ -39,11 +39,11 @@ public sealed class Member
     private readonly DiskPressure _disk;
     private readonly SnapshotSaver _snapshots;
     private readonly SnapshotFetcher _fetcher;
-    private readonly SnapshotSenders _senders;
+    private readonly SnapshotSourceSelector _sources;
     private readonly LogReleaser _logReleaser;
     private readonly HealthMonitor _health;
     private readonly RequestAdmission _requests;
-    private readonly BudgetKeeper _budgets;
+    private readonly CapacityMonitor _budgets;
     private readonly HistoryRepair _repair;
     private readonly LogApplier _applier;
     private readonly StatusReporter _status;
@@ -71,7 +71,7 @@ public sealed class Member
         _disk = new(_step, _applied, _cluster);
         _snapshots = new(_step, _applied, LogBackend, _disk, _proposals.LogSpace);
         _fetcher = new(options);
-        _senders = new(_step, _cluster);
+        _sources = new(_step, _cluster);
         _logReleaser = new(_step, _applied, LogBackend, _cluster, _disk, _snapshots, _proposals.LogSpace);
         _health = new(_applied, LogBackend, _snapshots, _cluster.Peers);
         _requests = new(_step, _applied, _health, _cluster, _disk, _proposals, _reads);
@@ -248,7 +248,7 @@ public sealed class Member
     /// <summary>Describes the member. Unlike <see cref="Statistics"/>, this copies the peers' statuses.</summary>
     public LocalMemberInfo GetInfo() => _status.GetInfo();
 
-    /// <inheritdoc cref="BudgetKeeper.GetLimitingMembers"/>
+    /// <inheritdoc cref="CapacityMonitor.GetLimitingMembers"/>
     public IEnumerable<MemberId> GetMembersThatLimitBudget(BudgetKind kind) => _budgets.GetLimitingMembers(kind);
 
     private void HandleInput(MemberInput input)
@@ -375,7 +375,7 @@ public sealed class Member
     {
         if (LogBackend.NeededSnapshot is { } needed)
         {
-            _fetcher.Fetch(needed, _senders.Choose(LogBackend.Status.Leader), Now, Effects);
+            _fetcher.Fetch(needed, _sources.Choose(LogBackend.Status.Leader), Now, Effects);
         }
         else
         {

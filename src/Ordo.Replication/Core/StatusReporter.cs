@@ -20,7 +20,10 @@ internal sealed class StatusReporter(
 
     public HostStatus HostStatus { get; set; }
 
-    /// <summary>Whether a problem has begun or ended since the last status, which peers should learn at once.</summary>
+    /// <summary>
+    /// Whether the peers should get a status at once, because the backend has news for them, or because a problem has
+    /// begun or ended since the last one.
+    /// </summary>
     public bool IsPublishedStatusOutdated =>
         backend.ShouldPublishStatus || _hasPublishedProblem != (health.Problem is not null);
 

@@ -152,9 +152,9 @@ public sealed partial class ModuleIsolationTests
 
     /// <summary>
     /// Matches parts of identifiers. Locks and messages are absent, because the kernel checks the fence of every
-    /// command, and its history stores messages differently from other items.
+    /// command, and its history stores messages differently from other items. The kinds of quota are a shared list.
     /// </summary>
-    [GeneratedRegex("Consumer|Tree|Node|Year|Period|Topic|Lease|Sequence(?!Equal|Compare)|ZooKeeper")]
+    [GeneratedRegex(@"(?<!QuotaResource\.)(Consumer|Tree|Year|Period|Topic|Lease|Sequence(?!Equal|Compare)|ZooKeeper)")]
     private static partial Regex FeatureWord();
 
     /// <summary>Matches the members that change a tracker, or that change a list of rows without its tracker.</summary>

@@ -4,7 +4,7 @@ namespace Ordo.Architecture.Tests.Layout;
 
 /// <summary>
 /// Checks the references between the two layers of Ordo.Server. The lower layer runs a member, and consists of the
-/// Runtime, Backends and Etcd namespaces. All other code counts as a front end, such as the HTTP API.
+/// Runtime and Etcd namespaces. All other code counts as a front end, such as the HTTP API.
 /// </summary>
 public sealed class ServerLayerTests
 {
@@ -87,9 +87,7 @@ public sealed class ServerLayerTests
                 && (type.Name.EndsWith("Routes", StringComparison.Ordinal) || type.Name == "MessageEventStream");
 
     private static bool IsRuntimeOrBackend(Type type) =>
-        IsInNamespace(type, "Ordo.Server.Runtime")
-        || IsInNamespace(type, "Ordo.Server.Backends")
-        || IsInNamespace(type, "Ordo.Server.Etcd");
+        IsInNamespace(type, "Ordo.Server.Runtime") || IsInNamespace(type, "Ordo.Server.Etcd");
 
     private static bool IsInNamespace(Type type, string name) =>
         $"{type.Namespace}.".StartsWith($"{name}.", StringComparison.Ordinal);

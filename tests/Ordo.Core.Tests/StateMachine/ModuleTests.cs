@@ -77,7 +77,9 @@ public sealed class ModuleTests
         AssertDuplicate("command kind 50", "other", registry =>
             registry.AddCommand(DeleteTopicCommand.Definition, (_, _) => default)
         );
-        AssertDuplicate("kind 16", "other", registry => registry.AddResults(IssuedIds.Definition));
+        AssertDuplicate("kind 16", "other", registry =>
+            registry.AddResults(new ResultDefinition(kind: 16, (ref _) => null!))
+        );
         AssertDuplicate("ITopicsView", "other", registry => registry.AddView(_driver.State.Topics));
 
         static void AssertDuplicate(string expected, string section, Action<ModuleRegistry> register) =>

@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Backends;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Options;
@@ -327,6 +326,7 @@ public sealed record OrdoMemberOptions
     internal Func<IServiceProvider, IZooKeeperFrontEnd>? CreateZooKeeperFrontEnd { get; set; }
 
     /// <summary>The log backend that <see cref="LogBackendName"/> selects.</summary>
+    /// <remarks>Each read creates a provider, so a provider must have no state.</remarks>
     internal ILogBackendProvider LogBackend => UsesEtcd ? CreateEtcdBackend!(EtcdOptions) : new RaftBackendProvider();
 
     /// <summary>The current certificates for TLS between members, or null if that is not configured.</summary>

@@ -1,7 +1,6 @@
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 
-namespace Ordo.Server.Backends;
+namespace Ordo.Server.Runtime;
 
 /// <summary>Runs a member on Raft, over its own write-ahead log and its connections to its peers.</summary>
 internal sealed class RaftBackendProvider : ILogBackendProvider

@@ -164,7 +164,6 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <exception cref="ServerStartException">The directory cannot be used, or an optional part is missing.</exception>
     public static MemberHost Open(OrdoMemberOptions options, ILoggerFactory loggerFactory)
     {
-        options.ThrowIfOptionalPartIsMissing();
         var host = OpenOrExplain(options, () =>
         {
             var disk = PosixDisk.CreateDirectory(options.DataDirectory);
@@ -175,7 +174,7 @@ internal sealed class MemberHost : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Opens a member on any disk, such as one in memory.</summary>
+    /// <summary>Opens a member on any disk, such as one in memory. Its free space is not measured.</summary>
     /// <param name="options">The member's options. The data directory path in them is used only in messages.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
@@ -371,6 +370,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     private static MemberHost OpenOrExplain(OrdoMemberOptions options, Func<MemberHost> open)
     {
+        options.ThrowIfOptionalPartIsMissing();
         try
         {
             return open();

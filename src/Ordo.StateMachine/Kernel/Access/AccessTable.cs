@@ -73,7 +73,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
     }
 
     public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
-        UserAudit.Describe((UserCommand)command);
+        command is UserCommand change ? UserAudit.Describe(change) : null;
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {

@@ -33,5 +33,5 @@ internal enum AuditLimit
     /// example after an admin has lowered the user's quota. It cannot add records without end, because the data that it
     /// deletes cannot be added again above the limit.
     /// </summary>
-    None,
+    Unlimited,
 }

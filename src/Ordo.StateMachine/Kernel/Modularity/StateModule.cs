@@ -55,7 +55,8 @@ internal abstract class StateModule
     public virtual AuditLimit GetAuditLimit(Command command) => AuditLimit.Early;
 
     /// <summary>Returns the result of a command that is not executed, because its audit record does not fit.</summary>
-    public virtual CommandResult Reject(Command command, CommandResult rejection, CommandContext context) => rejection;
+    public virtual CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) =>
+        rejection;
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>

@@ -60,9 +60,9 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics) : 
             Issuer = FindIssuer(context),
             TimeMs = context.WallClockMs,
         };
-        if (CheckQuota(record, module.GetAuditLimit(decoded), context.User) is { } rejection)
+        if (CheckQuota(module, decoded, record, context.User) is { } rejection)
         {
-            return module.Reject(decoded, rejection, context);
+            return module.RejectUnrecorded(decoded, rejection, context);
         }
 
         var result = registration.Execute(command, context);
@@ -203,9 +203,15 @@ internal sealed class AuditModule(ModuleServices services, TopicTable topics) : 
     /// A cluster admin is not limited, and so can always repair a full cluster. The little memory that a record takes
     /// is not checked.
     /// </remarks>
-    private CommandResult? CheckQuota(AuditRecord record, AuditLimit limit, AccessUser? user)
+    private CommandResult? CheckQuota(StateModule module, Command command, AuditRecord record, AccessUser? user)
     {
-        if (user is null or { IsClusterAdmin: true } || limit == AuditLimit.None)
+        if (user is null or { IsClusterAdmin: true })
+        {
+            return null;
+        }
+
+        var limit = module.GetAuditLimit(command);
+        if (limit == AuditLimit.Unlimited)
         {
             return null;
         }

@@ -18,19 +18,6 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly SequenceTable _sequences = sequences;
-
-    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
-        RegisterAudit.Describe((RegisterCommand)command, this);
-
-    /// <remarks>A void explains a number without a document, and only a closed period can be trimmed.</remarks>
-    public override AuditLimit GetAuditLimit(Command command) =>
-        command switch
-        {
-            TrimRegisterCommand => AuditLimit.None,
-            VoidNumberCommand or ClosePeriodCommand { IsClosed: true } => AuditLimit.Margin,
-            _ => AuditLimit.Early,
-        };
-
     private readonly ByteWriter _scratch = new();
 
     public override string SectionName => "registers";
@@ -59,6 +46,18 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         );
         registry.AddView<IRegistersView>(this);
     }
+
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command is RegisterCommand change ? RegisterAudit.Describe(change, this) : null;
+
+    /// <remarks>A void explains a number without a document, and only a closed period can be trimmed.</remarks>
+    public override AuditLimit GetAuditLimit(Command command) =>
+        command switch
+        {
+            TrimRegisterCommand => AuditLimit.Unlimited,
+            VoidNumberCommand or ClosePeriodCommand { IsClosed: true } => AuditLimit.Margin,
+            _ => AuditLimit.Early,
+        };
 
     /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
     private Func<TCommand, CommandContext, CommandResult> OnExistingRegister<TCommand>(

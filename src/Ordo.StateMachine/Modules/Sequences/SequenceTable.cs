@@ -371,8 +371,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public override AuditLimit GetAuditLimit(Command command) =>
         command switch
         {
-            ExpireSequenceKeysCommand => AuditLimit.None,
-            DeleteSequenceCommand delete when Find(delete.Name)?.Numbering is not null => AuditLimit.None,
+            ExpireSequenceKeysCommand => AuditLimit.Unlimited,
+            DeleteSequenceCommand delete when Find(delete.Name)?.Numbering is not null => AuditLimit.Unlimited,
             _ => AuditLimit.Early,
         };
 

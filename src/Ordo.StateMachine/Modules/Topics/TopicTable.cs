@@ -8,22 +8,6 @@ namespace Ordo.StateMachine;
 /// <summary>The module for topics, which are named and totally ordered lists of messages.</summary>
 internal sealed partial class TopicTable(ModuleServices services) : StateModule, ITopicsView
 {
-    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
-        command is TopicCommand topicCommand ? TopicAudit.Describe(topicCommand) : null;
-
-    /// <remarks>
-    /// A trim is unlimited only if it frees a whole segment. If a user trimmed one message at a time, each record would
-    /// be larger than what the trim frees.
-    /// </remarks>
-    public override AuditLimit GetAuditLimit(Command command) =>
-        command switch
-        {
-            DeleteTopicCommand or ExpireTopicKeysCommand => AuditLimit.None,
-            TrimTopicCommand trim when FindTopic(trim.TopicName)?.Messages.FreesSegment(trim.BeforeOffset) == true =>
-                AuditLimit.None,
-            _ => AuditLimit.Early,
-        };
-
     private readonly SortedNameMap<Topic> _topics = new();
 
     /// <summary>
@@ -95,6 +79,22 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         registry.AddView<ITopicsView>(this);
         Consumers.Register(registry);
     }
+
+    public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
+        command is TopicCommand topicCommand ? TopicAudit.Describe(topicCommand) : null;
+
+    /// <remarks>
+    /// A trim is unlimited only if it frees a whole segment. If a user trimmed one message at a time, each record would
+    /// be larger than what the trim frees.
+    /// </remarks>
+    public override AuditLimit GetAuditLimit(Command command) =>
+        command switch
+        {
+            DeleteTopicCommand or ExpireTopicKeysCommand => AuditLimit.Unlimited,
+            TrimTopicCommand trim when FindTopic(trim.TopicName)?.Messages.FreesSegment(trim.BeforeOffset) == true =>
+                AuditLimit.Unlimited,
+            _ => AuditLimit.Early,
+        };
 
     /// <summary>
     /// Gives each topic a new ID when the cluster is restored from a backup. Reads then reject older cursors.

@@ -82,7 +82,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             : null;
 
     /// <remarks>A rejected write still takes its place in its connection, or the next would be out of order.</remarks>
-    public override CommandResult Reject(Command command, CommandResult rejection, CommandContext context) =>
+    public override CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) =>
         command is UpdateTreeCommand { LeaseId: not 0 } update
             ? _leases.AcceptWrite(update.LeaseId, update.ConnectionWrite, context) ?? rejection
             : rejection;

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>Collects the voters' capacities, and submits what <see cref="BudgetProposer"/> decides.</summary>
-internal sealed class BudgetKeeper(
+internal sealed class CapacityMonitor(
     StepContext step,
     AppliedState applied,
     HealthMonitor health,

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Replication;
 
 /// <summary>Chooses the peers from which a member may copy a snapshot.</summary>
-internal sealed class SnapshotSenders(StepContext step, ClusterTracker cluster)
+internal sealed class SnapshotSourceSelector(StepContext step, ClusterTracker cluster)
 {
     private readonly Instant _startedAt = step.Now;
 
