@@ -84,7 +84,7 @@ internal sealed class AflRun(TargetDefinition definition)
             File.Copy(file, Path.Combine(directory, Path.GetFileName(file)));
         }
 
-        foreach (var assembly in definition.Namespaces.GroupBy(name => string.Join('.', name.Split('.')[..2])))
+        foreach (var assembly in definition.Namespaces.GroupBy(GetAssemblyName))
         {
             lock (InstrumentationLock)
             {
@@ -97,6 +97,9 @@ internal sealed class AflRun(TargetDefinition definition)
         }
 
         return Path.Combine(directory, "Ordo.Fuzzer.dll");
+
+        string GetAssemblyName(string name) =>
+            File.Exists(Path.Combine(directory, $"{name}.dll")) ? name : name[..name.LastIndexOf('.')];
     }
 
     private TestChildProcess StartAfl(string inputs, string program, int seconds, TextWriter log)

@@ -6,7 +6,7 @@ namespace Ordo.Fuzzer;
 
 /// <summary>A target that can be named on the command line.</summary>
 /// <param name="Namespaces">
-/// The namespaces whose branches guide the fuzzer. The first two parts of each are the name of its assembly.
+/// The namespaces whose branches guide the fuzzer. Each is the name of an assembly, or lies directly below one.
 /// </param>
 internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<FuzzTarget> Create)
 {

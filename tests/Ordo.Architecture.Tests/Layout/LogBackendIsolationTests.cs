@@ -1,5 +1,4 @@
 using Ordo.Architecture.Tests.Purity;
-using Ordo.Server.Options;
 
 namespace Ordo.Architecture.Tests.Layout;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Server.Etcd;
 using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;

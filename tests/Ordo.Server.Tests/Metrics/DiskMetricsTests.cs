@@ -1,4 +1,3 @@
-using Ordo.Server.Metrics;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Metrics;

@@ -1,4 +1,3 @@
-using System.Net;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
 using Ordo.Storage.RocksDb;

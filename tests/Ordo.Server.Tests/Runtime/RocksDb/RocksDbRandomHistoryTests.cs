@@ -1,6 +1,5 @@
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
 using Ordo.Storage.RocksDb;

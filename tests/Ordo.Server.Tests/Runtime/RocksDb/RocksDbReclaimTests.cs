@@ -1,4 +1,3 @@
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
 using Ordo.Storage.RocksDb;

@@ -1,4 +1,3 @@
-using Ordo.Server.Runtime;
 using Ordo.Storage;
 using Ordo.Storage.RocksDb;
 
