@@ -118,7 +118,9 @@ public sealed partial class RaftMachine
 
     private void SendEntries(FollowerProgress follower)
     {
-        // Entries on the disk are read only for a follower whose log is known to match, and never for a probe.
+        // A follower needs a snapshot if the leader cannot send its next entry. The leader has recent entries in memory
+        // and older ones only on disk. It reads from the disk only for a follower whose log is known to match. A probe
+        // is still searching for that match, so it can use only the entries in memory.
         var lastUnavailable = follower.Mode == ReplicationMode.Probe ? _log.LastCompactedIndex : _logStartIndex;
         if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= lastUnavailable)
         {
@@ -301,9 +303,14 @@ public sealed partial class RaftMachine
     {
         var index = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
 
-        // No commit waits for entries that are already committed, so those are acknowledged only once they are applied.
-        // A follower that catches up would otherwise receive a long log faster than it can remove it from memory.
-        // A follower that does not apply must still keep up with the log, because a quorum may need it.
+        // Each acknowledgment lets the leader send more entries, so a follower delays it to slow the leader down. A
+        // follower that catches up could otherwise receive a long log faster than it applies it, and run out of memory.
+        // It therefore acknowledges entries that are already committed only once it has applied them. No client waits
+        // for those acknowledgments.
+        //
+        // It acknowledges at once if an entry is not committed yet, because a commit may be waiting. It also does so
+        // while applying is paused or awaits repair, because a quorum may need its log. Both exceptions end when too
+        // many entries wait to be applied.
         var wantsMore = (index > CommitIndex || ApplyMode != ApplyMode.Running) && !IsBacklogFull;
         return wantsMore ? index : LogIndex.Max(_lastIndexAckedToLeader, LogIndex.Min(index, _lastApplied));
     }

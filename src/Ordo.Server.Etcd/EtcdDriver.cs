@@ -22,7 +22,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private readonly EtcdOptions _options;
     private readonly LogBackendContext _context;
-    private readonly SynchronizedEtcdLogMachine _sequencer;
+    private readonly SynchronizedEtcdLogMachine _logMachine;
     private readonly EtcdConnection _connection;
     private readonly PrefixedEtcdStore _keyStore;
     private readonly EtcdMemberEnrollment _enrollment;
@@ -47,7 +47,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     public EtcdDriver(EtcdOptions options, LogBackendContext context, RecoveredState recovered)
     {
         (_options, _context) = (options, context);
-        _sequencer = new SynchronizedEtcdLogMachine(
+        _logMachine = new SynchronizedEtcdLogMachine(
             new EtcdLogMachine(context.LocalHandshake.From, recovered),
             context.PostInput,
             context.Clock
@@ -85,17 +85,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
     public async ValueTask DisposeAsync()
     {
         await _stopSource.CancelAsync();
-        _sequencer.CancelWaits();
+        _logMachine.CancelWaits();
         await _backgroundLoopsTask;
         await Task.WhenAll(_trimTask, _saveLastBatchTask);
         await _lingerTimer.DisposeAsync();
         _connection.Dispose();
-        _enrollment.SaveLastBatchMarker(_sequencer.Query(log => log.LastBatch));
+        _enrollment.SaveLastBatchMarker(_logMachine.Query(log => log.LastBatch));
     }
 
     private void Execute(LogBackendRequest request)
     {
-        _sequencer.Update(log => log.HandleRequest(request));
+        _logMachine.Update(log => log.HandleRequest(request));
         switch (request)
         {
             case EtcdRequest.Propose:
@@ -113,7 +113,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private void SendNextBatch()
     {
         var now = _context.Clock.GetInstant();
-        var (batch, lingerUntil) = _sequencer.Query(log => (log.DequeueBatchToPut(now), log.LingerUntil));
+        var (batch, lingerUntil) = _logMachine.Query(log => (log.DequeueBatchToPut(now), log.LingerUntil));
         if (batch is var (name, value))
         {
             _ = FailMemberOnErrorAsync(PutBatchThenSendNextAsync(name, value));
@@ -142,7 +142,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
 
         _health.Clear(EtcdProblem.PutRejected);
-        _sequencer.Update(log => log.OnBatchStored());
+        _logMachine.Update(log => log.OnBatchStored());
         SendNextBatch();
     }
 
@@ -165,7 +165,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private async Task ConfirmPendingReadBarriersAsync()
     {
-        var (barrierIds, missingRanges) = _sequencer.Query(log =>
+        var (barrierIds, missingRanges) = _logMachine.Query(log =>
             (log.DequeuePendingReadIds(), log.GetMissingLogRanges())
         );
         if (barrierIds.Count > 0)
@@ -175,7 +175,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             // A member that is too far behind requests the barrier again.
             if (!result.IsTruncated)
             {
-                _sequencer.Update(log => log.ConfirmReads(result, barrierIds));
+                _logMachine.Update(log => log.ConfirmReads(result, barrierIds));
             }
         }
     }
@@ -207,15 +207,15 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private async Task EnrollAsync()
     {
-        await _enrollment.EnrollAsync(_sequencer.Query(log => log.LastBatchRevision));
-        if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
+        await _enrollment.EnrollAsync(_logMachine.Query(log => log.LastBatchRevision));
+        if (await _enrollment.DetectEtcdDataLossAsync(_logMachine.Query(log => log.LastBatchRevision)) is { } dataLoss)
         {
             _health.Set(EtcdProblem.Fatal, dataLoss.Message);
             await RetryWhileFullAsync(SalvageLogAfterDataLossAsync);
             throw dataLoss;
         }
 
-        await _logTrimmer.ResetCoveredRevisionAsync(_sequencer.Query(log => log.GetCoveredRevision(0)));
+        await _logTrimmer.ResetCoveredRevisionAsync(_logMachine.Query(log => log.GetCoveredRevision(0)));
     }
 
     private async Task FollowLogAsync()
@@ -223,7 +223,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
-                canResume && _sequencer.Query(log => log.LastBatch) is { } lastBatch
+                canResume && _logMachine.Query(log => log.LastBatch) is { } lastBatch
                     ? lastBatch.CreateRevision
                     : await CatchUpAsync();
             canResume = caughtUpRevision is { } revision && await WatchBatchesAsync(revision + 1);
@@ -260,7 +260,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </remarks>
     private async Task<bool> IsHistoryIntactAsync()
     {
-        var (lastBatch, pendingKey) = _sequencer.Query(log => (log.LastBatch, log.StoredUndeliveredBatchKey));
+        var (lastBatch, pendingKey) = _logMachine.Query(log => (log.LastBatch, log.StoredUndeliveredBatchKey));
         var result = await ReadAndCheckStatusAsync(lastBatch?.RelativeKey, pendingKey);
         return (lastBatch is null || result[lastBatch.RelativeKey]?.CreateRevision == lastBatch.CreateRevision)
             && (pendingKey is null || result[pendingKey] is not null);
@@ -273,11 +273,11 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <returns>The etcd revision up to which the member has the log, or null if the call must be repeated.</returns>
     private async Task<long?> CatchUpAsync()
     {
-        var (lastRevision, pendingKey) = _sequencer.Query(log =>
+        var (lastRevision, pendingKey) = _logMachine.Query(log =>
             (log.LastBatchRevision, log.StoredUndeliveredBatchKey)
         );
         var result = await ReadAndCheckStatusAsync("floor", pendingKey);
-        if (lastRevision < result.LogStartRevision || _sequencer.Query(log => log.NeedsSnapshot))
+        if (lastRevision < result.LogStartRevision || _logMachine.Query(log => log.NeedsSnapshot))
         {
             // The peers stop too, so none of them would send a snapshot.
             if (result[EtcdClusterRegistry.TerminatedKey] is not null)
@@ -329,7 +329,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private void ThrowIfLogHasEnded()
     {
-        if (_sequencer.Query(log => log.HasReachedLogEnd))
+        if (_logMachine.Query(log => log.HasReachedLogEnd))
         {
             throw _enrollment.CreateTerminatedException("This member has saved all of the cluster's changes.");
         }
@@ -338,7 +338,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Has the member fetch a snapshot. The wait is short, because the log may be trimmed further.</summary>
     private Task WaitForSnapshotAsync(EtcdReadResult result)
     {
-        _sequencer.Update(log => log.OnLogStartRead(result.LogStartRevision));
+        _logMachine.Update(log => log.OnLogStartRead(result.LogStartRevision));
         return Task.Delay(SnapshotPollInterval, _context.Clock, _stopSource.Token);
     }
 
@@ -351,7 +351,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         while (true)
         {
-            var lastRevision = _sequencer.Query(log => log.LastBatchRevision);
+            var lastRevision = _logMachine.Query(log => log.LastBatchRevision);
             var result = await _keyStore.ReadAsync("floor");
             try
             {
@@ -382,7 +382,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             .GetAsyncEnumerator();
         var hasGroup = await groups.MoveNextAsync();
         var first = hasGroup ? groups.Current[0] : null;
-        if (!_sequencer.Query(log => log.MatchesLastBatch(first)))
+        if (!_logMachine.Query(log => log.MatchesLastBatch(first)))
         {
             return false;
         }
@@ -407,11 +407,11 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         foreach (var chunk in batches.Chunk(MaxBatchesPerAppend))
         {
-            _sequencer.Update(log => log.AppendBatches(chunk, _context.Clock.GetInstant()));
-            while (_sequencer.Query(log => log.IsMemberLagging))
+            _logMachine.Update(log => log.AppendBatches(chunk, _context.Clock.GetInstant()));
+            while (_logMachine.Query(log => log.IsMemberLagging))
             {
                 _stopSource.Token.ThrowIfCancellationRequested();
-                await _sequencer.WaitUntilAsync(log => !log.IsMemberLagging);
+                await _logMachine.WaitUntilAsync(log => !log.IsMemberLagging);
             }
         }
 
@@ -430,7 +430,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
             await IgnoreNoSpaceAsync(RunMaintenanceAsync());
             if (
-                _sequencer.Query(log => log.LastBatch) is var lastBatch
+                _logMachine.Query(log => log.LastBatch) is var lastBatch
                 && _enrollment.IsNewerThanSaved(lastBatch)
                 && _saveLastBatchTask.IsCompleted
             )
@@ -455,11 +455,11 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
         // Check the trim task before reading. If the task has completed, the read sees all of its writes.
         var isTrimmerIdle = _trimTask.IsCompleted;
-        var configuration = _sequencer.Query(log => log.Configuration) ?? _context.LocalHandshake.SenderConfiguration!;
+        var configuration = _logMachine.Query(log => log.Configuration) ?? _context.LocalHandshake.SenderConfiguration!;
         var requestedAt = _context.Clock.GetInstant();
         var result = await ReadAndCheckStatusAsync("clock-owner", "clock", "covered/", "floor");
         var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
-        _sequencer.Update(log =>
+        _logMachine.Update(log =>
             log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, _context.Clock.GetInstant())
         );
         SendNextBatch();
@@ -481,9 +481,9 @@ internal sealed class EtcdDriver : ILogBackendDriver
             }
         }
 
-        var coveredRevision = _sequencer.Query(log => log.GetCoveredRevision(result.LogStartRevision));
+        var coveredRevision = _logMachine.Query(log => log.GetCoveredRevision(result.LogStartRevision));
         await _logTrimmer.PublishCoveredRevisionAsync(result, coveredRevision);
-        if (_sequencer.Query(log => log.ShouldSaveSnapshot(result.LogStartRevision)))
+        if (_logMachine.Query(log => log.ShouldSaveSnapshot(result.LogStartRevision)))
         {
             _context.PostInput(new SnapshotDueInput());
         }
@@ -494,14 +494,14 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         var now = _context.Clock.GetInstant();
         if (
-            _sequencer.Query(log => log.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
+            _logMachine.Query(log => log.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
             && await _keyStore.WriteIfAsync(
                 _keyStore.CreateUnchangedCondition(clock),
                 _keyStore.CreatePutOp(clock.RelativeKey, clusterTimeMs)
             )
         )
         {
-            _sequencer.Update(log => log.ClusterClock.RecordObservedClusterTime(clusterTimeMs, now, now));
+            _logMachine.Update(log => log.ClusterClock.RecordObservedClusterTime(clusterTimeMs, now, now));
         }
     }
 
@@ -528,7 +528,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             _health.Clear(EtcdProblem.NoSpace);
         }
 
-        if (freeBytes < 0 && _sequencer.Query(log => log.HasEntriesAfterSnapshot))
+        if (freeBytes < 0 && _logMachine.Query(log => log.HasEntriesAfterSnapshot))
         {
             // Request a snapshot, so that the log entries included in it can be deleted from etcd.
             _context.PostInput(new SnapshotDueInput());
@@ -577,7 +577,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 _health.Set(EtcdProblem.Fatal, isTerminated ? TerminatedMessage : reason.Message);
                 await _stopSource.CancelAsync();
                 await SaveFinalSnapshotAsync();
-                if (isTerminated && !_sequencer.Query(log => log.HasSavedAllEntries))
+                if (isTerminated && !_logMachine.Query(log => log.HasSavedAllEntries))
                 {
                     reason = _enrollment.CreateTerminatedException(
                         "This member could not save its last changes. Check its disk, and start it once more to save them."
@@ -594,12 +594,13 @@ internal sealed class EtcdDriver : ILogBackendDriver
         // Request snapshots until one includes all delivered entries. A single request can miss entries that are still
         // in the member's inbox, or arrive while an older snapshot is being saved.
         while (
-            _sequencer.Query(log => (log.HasEntriesAfterSnapshot, log.SnapshotRevision)) is (true, var snapshotRevision)
+            _logMachine.Query(log => (log.HasEntriesAfterSnapshot, log.SnapshotRevision))
+                is (true, var snapshotRevision)
         )
         {
             _context.PostInput(new SnapshotDueInput());
             if (
-                !await _sequencer.WaitUntilAsync(log =>
+                !await _logMachine.WaitUntilAsync(log =>
                     !log.HasEntriesAfterSnapshot || log.SnapshotRevision > snapshotRevision
                 )
             )

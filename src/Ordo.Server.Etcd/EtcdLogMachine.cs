@@ -74,7 +74,7 @@ internal sealed class EtcdLogMachine
     private bool _isPutInFlight;
     private string? _inFlightBatchKey; // The batch that has been sent to etcd and has not been delivered yet.
 
-    /// <summary>Creates a sequencer that resumes the log after the snapshot in the member's data directory.</summary>
+    /// <summary>Creates a machine that resumes the log after the snapshot in the member's data directory.</summary>
     public EtcdLogMachine(MemberId self, RecoveredState recovered)
     {
         (_selfId, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);

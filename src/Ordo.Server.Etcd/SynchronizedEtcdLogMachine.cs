@@ -6,10 +6,10 @@ namespace Ordo.Server.Etcd;
 /// Lets one thread at a time use an <see cref="EtcdLogMachine"/>, and posts its output to the member.
 /// </summary>
 /// <remarks>
-/// The class uses a lock, because giving the sequencer its own event loop would add two thread wake-ups to every
+/// The class uses a lock, because giving the machine its own event loop would add two thread wake-ups to every
 /// command.
 /// </remarks>
-internal sealed class SynchronizedEtcdLogMachine(EtcdLogMachine sequencer, Action<MemberInput> post, TimeProvider clock)
+internal sealed class SynchronizedEtcdLogMachine(EtcdLogMachine machine, Action<MemberInput> post, TimeProvider clock)
 {
     /// <summary>
     /// The longest time that <see cref="WaitUntilAsync"/> waits. Without a limit, waiting for a snapshot to be saved
@@ -27,7 +27,7 @@ internal sealed class SynchronizedEtcdLogMachine(EtcdLogMachine sequencer, Actio
     {
         lock (_lock)
         {
-            return query(sequencer);
+            return query(machine);
         }
     }
 
@@ -35,14 +35,14 @@ internal sealed class SynchronizedEtcdLogMachine(EtcdLogMachine sequencer, Actio
     {
         lock (_lock)
         {
-            update(sequencer);
-            foreach (var input in sequencer.InputsForMember)
+            update(machine);
+            foreach (var input in machine.InputsForMember)
             {
                 post(input);
             }
 
-            sequencer.InputsForMember.Clear();
-            if (_conditionWaiter is var (condition, completion) && condition(sequencer))
+            machine.InputsForMember.Clear();
+            if (_conditionWaiter is var (condition, completion) && condition(machine))
             {
                 _conditionWaiter = null;
                 completion.SetResult();

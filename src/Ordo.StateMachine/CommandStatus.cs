@@ -94,7 +94,10 @@ public enum CommandStatus
     /// <summary>The sequence is suspended after a restore. The payload is <see cref="SuspendedSequence"/>.</summary>
     SequenceSuspended = 35,
 
-    /// <summary>The sequence cannot resume as an omitted one. See <see cref="Suspension.MustBeNamed"/>.</summary>
+    /// <summary>
+    /// The operator's numbers in use do not mention the sequence, but it can resume only if they do. See
+    /// <see cref="Suspension.MustBeNamed"/>.
+    /// </summary>
     SequenceMustBeNamed = 36,
 
     /// <summary>The operator stated that the sequence has never issued a number, but it has.</summary>
@@ -112,7 +115,7 @@ public enum CommandStatus
     /// <summary>The sequence has a register, whose idempotency keys cannot be expired.</summary>
     KeysArePermanent = 41,
 
-    /// <summary>The sequence has already resumed with a smaller margin than the requested one.</summary>
+    /// <summary>The sequence has already resumed, and skipped fewer IDs then than the command requests.</summary>
     SkipTooLate = 42,
 
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>

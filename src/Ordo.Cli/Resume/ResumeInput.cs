@@ -9,7 +9,10 @@ namespace Ordo.Cli.Resume;
 /// <summary>Turns the value of <c>--used</c> into used numbers, and detects a damaged file.</summary>
 internal sealed class ResumeInput(string path)
 {
-    /// <summary>States that a sequence never issued a number. As the path, it states that for the cluster.</summary>
+    /// <summary>
+    /// In the row <c>NAME,none</c>, this word states that the sequence has never issued a number. In
+    /// <c>--used none</c>, it states that no sequence of the cluster has.
+    /// </summary>
     private const string None = "none";
 
     private const int MaxListedErrors = 10_000;
@@ -48,7 +51,10 @@ internal sealed class ResumeInput(string path)
         }
     }
 
-    /// <summary>Returns why nothing may change, or null. Damage can hide the highest number of any sequence.</summary>
+    /// <summary>
+    /// Returns an error message if the file is damaged, and otherwise null. No sequence may resume from a damaged file.
+    /// An unreadable or missing row could hold the highest number of any sequence, which would then be issued again.
+    /// </summary>
     public string? FindDamage(ResumePlan plan)
     {
         if (_damagedCount > 0)

@@ -28,7 +28,8 @@ internal static partial class SeqResumeCommand
         };
         var skip = CliOptions.IntegerOption(
             "--skip",
-            "With --all: how many IDs each omitted sequence without a format skips as a margin.",
+            "With --all: how many IDs to skip in each sequence that has no format and is missing from the file. Use "
+                + "at least as many as such a sequence can have issued since the backup.",
             0,
             long.MaxValue
         );
@@ -107,7 +108,10 @@ internal static partial class SeqResumeCommand
         return command;
     }
 
-    /// <remarks>The starts of single periods and earlier formats are history, so they are not copied.</remarks>
+    /// <summary>
+    /// Returns the settings that <c>--create-like</c> copies from an existing sequence. Its earlier formats and the
+    /// start IDs of individual periods are not copied, because they describe only the past of that one sequence.
+    /// </summary>
     private static async Task<SequenceOptions> GetDefinitionAsync(OrdoClient client, string name)
     {
         var model = await client.GetSequence(name).GetAsync() ?? throw ClientErrors.SequenceNotFound(name);

@@ -26,8 +26,9 @@ public interface ILogBackend
     LogBackendHealth Health { get; }
 
     /// <summary>
-    /// The members that can lead, according to the end of this member's log. The applied configuration can be much
-    /// older. The list is empty for a backend that elects no leader among the members, such as etcd.
+    /// The members that can become the leader, according to the newest membership in this member's log. That membership
+    /// may not be applied yet, so the applied configuration can be much older. The list is empty for a backend that
+    /// elects no leader among the members, such as etcd.
     /// </summary>
     IReadOnlyList<MemberId> PossibleLeaders { get; }
 
@@ -38,8 +39,9 @@ public interface ILogBackend
     bool IsNeededByPeers { get; }
 
     /// <summary>
-    /// Whether this member is responsible for expiring leases. It is safe if several members are, but at least one of
-    /// the members that can commit must be.
+    /// Whether this member is responsible for expiring leases. With Raft, the leader is, and with etcd, every member
+    /// is. It is safe if several members propose the same expiry. However, at least one member that can commit must be
+    /// responsible, or leases would never expire.
     /// </summary>
     bool ShouldExpireLeases { get; }
 
@@ -49,7 +51,10 @@ public interface ILogBackend
     /// </summary>
     bool NeedsFrequentSnapshots { get; }
 
-    /// <summary>The snapshots with which this member can catch up, or null if the log is sufficient.</summary>
+    /// <summary>
+    /// The range in which a peer's snapshot must end for this member to catch up with it. Null if the member needs no
+    /// snapshot.
+    /// </summary>
     SnapshotRange? NeededSnapshot { get; }
 
     /// <summary>
@@ -85,13 +90,15 @@ public interface ILogBackend
     void DispatchRequests(OrdoState state, MemberEffects effects);
 
     /// <summary>
-    /// Returns the entry after which this member would need the log again if it restarted now. Its peers retain the
-    /// entries from there on.
+    /// Returns the last applied entry that this member could recover from its own disk if it restarted now. Its peers
+    /// retain the entries after that one, so that it can catch up without a snapshot.
     /// </summary>
     LogIndex GetStoredIndex(LogIndex appliedIndex, LogIndex snapshotIndex);
 
     /// <summary>
-    /// Returns the configuration in a peer's handshake if the member should adopt it ahead of the log, or null.
+    /// Returns the configuration in a peer's handshake if the member should adopt it now, before it reaches that change
+    /// in the log. Otherwise, returns null. With etcd, a member that has missed changes needs this to learn which peers
+    /// it can ask for a snapshot.
     /// </summary>
     ClusterConfiguration? GetConfigurationToAdopt(Handshake handshake);
 
@@ -112,7 +119,10 @@ public interface ILogBackend
     /// </summary>
     void PersistCommitIndex();
 
-    /// <summary>False if <see cref="PersistCommitIndex"/> would store a later index than the last write.</summary>
+    /// <summary>
+    /// Whether the last write to the disk includes the current commit index, so that <see cref="PersistCommitIndex"/>
+    /// would store nothing new.
+    /// </summary>
     bool IsCommitIndexPersisted { get; }
 
     /// <summary>Reports confirmed read barriers to the read queue, and adds reads of the log to the effects.</summary>

@@ -28,8 +28,8 @@ internal sealed class RaftLogBackend : ILogBackend
         "The disk of this member is not responding. Send the request to another member.";
 
     /// <summary>
-    /// How long after its last write a member writes again only to store its commit index. It needs no timer for that,
-    /// because heartbeats and election timeouts cause steps often enough.
+    /// If the commit index has advanced but the member has written nothing for this long, it writes a record just to
+    /// store that index. No timer is set for this, because heartbeats and election timeouts cause steps often enough.
     /// </summary>
     private static readonly TimeSpan CommitIndexPersistDelay = TimeSpan.FromMilliseconds(100);
 
@@ -199,7 +199,10 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public LogIndex GetStoredIndex(LogIndex appliedIndex, LogIndex snapshotIndex) => appliedIndex;
 
-    /// <remarks>The leader sends every change, or a snapshot that includes it.</remarks>
+    /// <remarks>
+    /// With Raft, a member never needs this. It receives every change from the leader, either as a log entry or in a
+    /// snapshot.
+    /// </remarks>
     public ClusterConfiguration? GetConfigurationToAdopt(Handshake handshake) => null;
 
     public void PublishStatus(MemberStatus status, MemberEffects effects)
@@ -217,8 +220,9 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
-        // Every record includes the commit index, so a busy member needs no extra write for it. An idle member does,
-        // because a recovery from its disk applies only the entries that the disk shows to be committed.
+        // Every log record includes the commit index, so a busy member stores it without an extra write. An idle member
+        // needs that write. If an operator later recovers a cluster from this disk, the recovery applies only the
+        // entries up to the stored commit index, and would drop the last ones.
         if (!IsCommitIndexPersisted && Now - _lastWriteAt >= CommitIndexPersistDelay)
         {
             PersistCommitIndex();
@@ -327,7 +331,9 @@ internal sealed class RaftLogBackend : ILogBackend
                 Raft.OnFollowerForwarding(from);
                 break;
             case ForwardedCommands forwarded:
-                // An empty message only probes for lost commands. A follower whose disk has stalled keeps sending them.
+                // Forwarded commands count as a sign of life in the leader's quorum check. An empty message does not,
+                // because it only asks whether commands were lost. A follower whose disk has stalled keeps sending such
+                // probes, although it can no longer help to commit.
                 if (forwarded.Commands.Count > 0)
                 {
                     Raft.OnFollowerForwarding(from);

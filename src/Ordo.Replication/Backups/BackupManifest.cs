@@ -6,7 +6,8 @@ namespace Ordo.Replication;
 
 /// <summary>Describes a backup, which is one snapshot of one member.</summary>
 /// <param name="Time">
-/// When the backup began, by the member's wall clock. The cluster time in the snapshot can be much earlier.
+/// When the backup began, by the member's wall clock. The cluster time in the snapshot can be much earlier, because it
+/// advances only when a command is applied.
 /// </param>
 public sealed record BackupManifest(Guid ClusterId, int Member, DateTimeOffset Time, SnapshotManifest Snapshot)
 {
@@ -21,7 +22,10 @@ public sealed record BackupManifest(Guid ClusterId, int Member, DateTimeOffset T
     /// <summary>The first bytes of a manifest. The last one is the format version, as a digit.</summary>
     private static ReadOnlySpan<byte> Magic => "ORDOBAK5"u8;
 
-    /// <summary>A file is named after its content, so several backups can share it.</summary>
+    /// <summary>
+    /// Returns the name of a file within a backup, which is the checksum of its content. Backups in the same directory
+    /// can therefore share a file that has not changed.
+    /// </summary>
     public static string GetFileName(SnapshotFile file) => $"{file.Checksum:x32}";
 
     /// <exception cref="InvalidDataException">The manifest is damaged, or has another format version.</exception>

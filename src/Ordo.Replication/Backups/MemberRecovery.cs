@@ -107,8 +107,9 @@ public static class MemberRecovery
 
     /// <summary>Returns the entries up to the stored commit index, or all entries of a sole voter.</summary>
     /// <remarks>
-    /// If the member is the only voter at the end of its log, no quorum exists without it. No other entry can then have
-    /// taken the place of one of its own.
+    /// The entries after the commit index are normally unsafe, because the other members may have committed different
+    /// entries at the same indexes. That cannot happen if this member is the only voter at the end of its log, because
+    /// nothing can be committed without it.
     /// </remarks>
     /// <param name="membership">The membership that applies unless an entry changes it.</param>
     private static ReadOnlyMemory<RaftEntry> GetCommittedEntries(

@@ -9,7 +9,9 @@ public sealed class SnapshotImport(IDisk disk, HistoryStoreFactory openStore) : 
 {
     private IHistoryStore? _store;
 
-    /// <summary>The copied files. They have no manifest, so they belong to no member yet.</summary>
+    /// <summary>
+    /// The store that holds the copied files. No manifest lists them yet, so no member would load them as a snapshot.
+    /// </summary>
     internal SnapshotStore Snapshots { get; } = SnapshotStore.Open(disk, identity: default);
 
     /// <param name="read">Returns the content of a file. It is called for one file after another.</param>

@@ -34,10 +34,10 @@ public interface ICommandCallback
     /// <summary>The command has a result. This member's state already includes its effect.</summary>
     /// <param name="result">The result, which may be a rejection.</param>
     /// <param name="position">
-    /// The command's position among all applied commands (see <see cref="IStateView.Position"/>). Sometimes the member
-    /// answers without applying the command, for example from a snapshot. The value is then the current position of the
-    /// member's state. All events up to this position have been delivered. A batch reports the position of its last
-    /// command.
+    /// The command's position among all applied commands (see <see cref="IStateView.Position"/>). For a batch, it is
+    /// the position of the last command. Sometimes the member answers without applying the command, for example with a
+    /// result that it finds in a snapshot. The value is then the current position of the member's state. In every case,
+    /// the listeners have already received all events up to this position.
     /// </param>
     void OnCompleted(in CommandResult result, ulong position);
 

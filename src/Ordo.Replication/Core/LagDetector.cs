@@ -5,9 +5,10 @@ namespace Ordo.Replication;
 
 /// <summary>Decides whether a member has fallen behind its peers.</summary>
 /// <remarks>
-/// Lag is measured in time, because a healthy member of a busy cluster is always many entries behind. An entry is due
-/// <see cref="MaxLag"/> after a peer has reported applying it. The entries of the first report are due at once, because
-/// a member that has just started cannot know how old they are.
+/// Lag is measured in time and not in entries, because a healthy member of a busy cluster is always many entries
+/// behind. For example, suppose that a peer reports that it has applied entry 1,000. This member is behind if it has
+/// still not applied that entry <see cref="MaxLag"/> later. The first report after a start gets no such allowance,
+/// because the member cannot know how long ago the peer applied those entries.
 /// </remarks>
 internal sealed class LagDetector
 {

@@ -10,8 +10,9 @@ namespace Ordo.Replication;
 public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
     /// <summary>
-    /// The number of unconfirmed read barriers at which only a timeout starts another one. Two are enough to keep the
-    /// connection busy. A higher limit would only spread the same reads over more barriers.
+    /// While this many read barriers are unconfirmed, new reads wait and then share the next barrier. Only the retry
+    /// after a timeout may exceed the limit. Two barriers are enough to keep the connection busy. A higher limit would
+    /// only spread the same reads over more barriers.
     /// </summary>
     private const int MaxInFlightBarriers = 2;
 
@@ -24,8 +25,8 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     /// </summary>
     private List<ReadInput> _readsAwaitingBarrierRequest = [];
 
-    // Each barrier ID includes the low bits of the ID of this process start. A late reply from before a restart
-    // therefore cannot confirm a new barrier.
+    // The upper half of each barrier ID comes from the incarnation, which differs for each start of the process. A late
+    // reply to a barrier from before a restart therefore cannot confirm a new barrier.
     private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
     private Instant _retryAt = Instant.DistantFuture;
@@ -49,7 +50,10 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         _nextDeadline = Instant.Min(_nextDeadline, read.Deadline);
     }
 
-    /// <summary>Whether the latest barrier has timed out, or new reads need a barrier and may have one.</summary>
+    /// <summary>
+    /// Whether to request a barrier now. This is the case if the latest barrier has timed out, or if reads are waiting
+    /// and fewer than <see cref="MaxInFlightBarriers"/> barriers are unconfirmed.
+    /// </summary>
     public bool CanStartBarrier =>
         _isRetryDue || (_readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers);
 
@@ -110,7 +114,8 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     {
         if (now >= _retryAt)
         {
-            // The reads keep waiting for their barriers too, because on a slow link every reply may be this late.
+            // Request another barrier, but leave the reads with their old ones. The old reply may only be late, and on
+            // a slow link every reply is. Whichever reply arrives first confirms the reads.
             _inFlightBatches.RemoveAll(batch => batch.Reads.Count == 0);
             _isRetryDue = _inFlightBatches.Count > 0;
             _retryAt = Instant.DistantFuture;

@@ -10,7 +10,7 @@ namespace Ordo.Replication;
 public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 {
     /// <summary>
-    /// The clock reading used to advance the cluster time, by which idempotency keys expire. It differs from
+    /// The clock reading that advances the cluster time, which decides when idempotency keys expire. It differs from
     /// <see cref="Now"/> only in tests.
     /// </summary>
     public Instant ClusterClockInstant { get; init; } = Now;
@@ -19,7 +19,10 @@ public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 /// <summary>How much of a peer's snapshot a member has. Both values are 0 until a peer has offered one.</summary>
 public sealed record SnapshotTransferProgress(long ReceivedBytes, long TotalBytes);
 
-/// <summary>What the process around a member has measured. The member passes it on to its peers.</summary>
+/// <summary>
+/// Measurements that the server process takes for its member, which does no I/O itself. The member includes them in the
+/// status that it sends to its peers.
+/// </summary>
 /// <param name="FreeDiskBytes">The free space for the data directory, or null if it is unknown.</param>
 /// <param name="BackupConfirmedAt">When a client last confirmed a backup, in Unix seconds, or 0.</param>
 /// <param name="CertificateExpiresAt">When the member's certificate expires, in Unix seconds, or 0.</param>
@@ -63,7 +66,10 @@ public sealed record LocalMemberInfo
     /// <summary>For each member, why it is not allowed to join or to vote, or null if it is not refused.</summary>
     public IReadOnlyDictionary<MemberId, string?> Refusals { get; init; } = new Dictionary<MemberId, string?>();
 
-    /// <summary>This member's applied index at the time when each peer's latest status arrived.</summary>
+    /// <summary>
+    /// This member's applied index at the time when each peer's latest status arrived. Use it to compute a peer's lag.
+    /// The current index would overstate the lag, because this member has applied more entries since then.
+    /// </summary>
     public IReadOnlyDictionary<MemberId, LogIndex> AppliedIndexAtPeerStatus { get; init; } =
         new Dictionary<MemberId, LogIndex>();
 }

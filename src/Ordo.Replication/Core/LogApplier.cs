@@ -41,7 +41,8 @@ internal sealed class LogApplier(
             }
             catch (HistoryReadException damage)
             {
-                // The command may be half applied, so even a sole voter cannot continue with this state.
+                // The command may be half applied, so the state is unusable. After other failed reads, a sole voter
+                // keeps serving requests, but here it must stop using the state too.
                 repair.AbandonState(damage.Message);
             }
         }
@@ -50,7 +51,10 @@ internal sealed class LogApplier(
         return count;
     }
 
-    /// <summary>Continues from a peer's snapshot, unless the log has already passed it.</summary>
+    /// <summary>
+    /// Replaces the state with a peer's snapshot. The snapshot is discarded if it is too old, for example because the
+    /// member has applied later entries during the transfer.
+    /// </summary>
     public void InstallSnapshot(SnapshotInstalledInput snapshot)
     {
         var configuration = ClusterTracker.ReadConfiguration(snapshot.State, step.Options);
@@ -137,7 +141,8 @@ internal sealed class LogApplier(
                 proposals.CompleteCommand(result, step.Now, step.Effects);
                 break;
             case ApplyOutcome.OriginOutOfOrder:
-                // An earlier command of this member was lost on its way to the log, so the state has skipped this one.
+                // The state machine applies a member's commands only in the order of their numbers. It has skipped this
+                // one, because an earlier one was lost on its way to the log. Send all pending commands again.
                 proposals.MarkAllForResend();
                 break;
         }

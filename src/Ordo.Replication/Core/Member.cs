@@ -103,7 +103,8 @@ public sealed class Member
     /// <summary>The log backend, for inspection. Only the member may drive it.</summary>
     public ILogBackend LogBackend { get; }
 
-    // The event loop and the simulator read these after a step. The parts that own the values describe them.
+    // The event loop and the simulator read these properties after a step. Each one forwards to a part of the member,
+    // where its documentation is.
     public LogIndex AppliedIndex => _applied.Index;
     public string? HistoryDamage => _applied.HistoryDamage;
     public bool IsAwaitingRepair => _applied.IsAwaitingRepair;
@@ -157,7 +158,8 @@ public sealed class Member
             );
         }
 
-        // The reads of the previous step ran after it had ended, and have left any damage that they met in its effects.
+        // A read can find that the history is damaged. Reads run after EndStep, so they can only note the damage in the
+        // effects of the previous step. Pick it up before those effects are cleared.
         var damageFoundByRead = Effects.HistoryDamage;
         Effects.Clear();
         ProcessedInputCount = 0;
@@ -168,7 +170,8 @@ public sealed class Member
             _repair.OnDamageFound(damageFoundByRead);
         }
 
-        // Propose the budgets before handling the inputs, so that they apply even to the first client command.
+        // Propose the memory and disk budgets before handling the inputs. They then precede this member's first client
+        // command in the log, so that command is already checked against them.
         _budgets.ProposeIfNeeded();
         foreach (var input in inputs)
         {
@@ -232,7 +235,10 @@ public sealed class Member
     }
 
     /// <summary>Stops the member permanently, and fails all pending requests.</summary>
-    /// <param name="midStep">Whether the last step was interrupted. If so, its undelivered results are kept.</param>
+    /// <param name="midStep">
+    /// Whether the last step was interrupted by an exception. If so, the returned effects still contain the results
+    /// that the step has produced but not delivered.
+    /// </param>
     public MemberEffects Stop(bool midStep = false)
     {
         if (!midStep)
@@ -397,8 +403,9 @@ public sealed class Member
         var isUnfitToLead = !_disk.HasFreeSpace || _snapshots.IsPausedByFailedSave || IsAwaitingRepair;
         if (isUnfitToLead && _cluster.Peers.FindSuccessor(LogBackend.PossibleLeaders) is { IsNone: false } successor)
         {
-            // Try this in every interval. A transfer can fail, and this member can also be elected again if it has the
-            // longest log. It must then lead until another voter has received that log.
+            // This member cannot store or apply entries, so another voter should lead. Repeat the attempt in every
+            // interval, because a transfer can fail. This member can also be elected again if it has the longest log.
+            // It must then lead until another voter has received that log.
             LogBackend.TransferLeadership(successor);
         }
 
@@ -419,8 +426,9 @@ public sealed class Member
         Effects.NextStepAt = Instant.Min(LogBackend.NextStepAt, Instant.Min(nextTimeoutAt, nextTaskAt));
         if (_isDraining && appliedCount > 0 && !LogBackend.IsCommitIndexPersisted)
         {
-            // A leader advances its commit index after the step has decided whether to store it. The shutdown waits
-            // for that write, so the next step must not wait for a timer.
+            // A shutdown waits until the commit index is on disk. Step requests that write, but a leader's commit index
+            // can advance later in the same step. Run another step at once, so that the shutdown does not wait for a
+            // timer.
             Effects.NextStepAt = Now;
         }
     }

@@ -41,7 +41,11 @@ public sealed class MemberEffects
     /// </summary>
     public SnapshotToSave? SnapshotToSave { get; set; }
 
-    /// <summary>The stores of replaced or rejected states. They are closed after any pending snapshot.</summary>
+    /// <summary>
+    /// The history stores that are no longer needed. When a peer's snapshot arrives, the member keeps either its old
+    /// state or the new one, and the store of the other is listed here. Close a store only after any pending snapshot
+    /// has been saved, because that snapshot may still write to it.
+    /// </summary>
     public List<IHistoryReader?> HistoryStoresToClose { get; } = [];
 
     /// <summary>
@@ -50,17 +54,21 @@ public sealed class MemberEffects
     /// </summary>
     public bool ShouldScrub { get; set; }
 
-    /// <summary>Whether the history store must free space without its usual pauses.</summary>
+    /// <summary>
+    /// Whether disk space is scarce on this member or low on a voter. The history store must then remove deleted items
+    /// at once, instead of pausing between its cleanups.
+    /// </summary>
     public bool IsReclaimUrgent { get; set; }
 
     /// <summary>
-    /// Whether to verify the whole snapshot and log, because they may be readable again. Report the result with
-    /// <see cref="FilesCheckedInput"/>.
+    /// Whether to verify the whole snapshot and log. A member with damaged history requests this from time to time,
+    /// because the read error may have been temporary. Report the result with <see cref="FilesCheckedInput"/>.
     /// </summary>
     public bool ShouldCheckFiles { get; set; }
 
     /// <summary>
-    /// Whether the member's files have passed that check. The host must call
+    /// Whether the member must restart from its own files, because they have passed the check that
+    /// <see cref="ShouldCheckFiles"/> requested. The host must call
     /// <see cref="LifecycleMachine.OnFilesReadableAgain"/>.
     /// </summary>
     public bool ShouldReload { get; set; }
@@ -68,16 +76,23 @@ public sealed class MemberEffects
     /// <summary>The index up to which the log on the disk may be deleted.</summary>
     public LogIndex? LogToRelease { get; set; }
 
-    /// <summary>The entries to read for followers. Report them with <see cref="EntriesReadInput"/>.</summary>
+    /// <summary>
+    /// Entries that a follower needs, but that the leader no longer has in memory. Read them from the log on disk, and
+    /// report them with <see cref="EntriesReadInput"/>.
+    /// </summary>
     public List<EntriesToRead> EntriesToRead { get; } = [];
 
     public List<SnapshotRequestInput> SnapshotRequestsToServe { get; } = [];
 
-    /// <summary>A call that replaces any pending one. Report its end with <see cref="SnapshotReplyInput"/>.</summary>
+    /// <summary>
+    /// A request for a part of a peer's snapshot. It replaces any earlier request that has no reply yet. Report the
+    /// reply or the failure with <see cref="SnapshotReplyInput"/>.
+    /// </summary>
     public SnapshotCall? SnapshotCallToSend { get; set; }
 
     /// <summary>
-    /// A manifest or a chunk to write. Report the result with <see cref="SnapshotReplyStoredInput"/>,
+    /// A received part of a peer's snapshot, which must be written to disk. It is either the manifest, which lists the
+    /// files, or a chunk of one file. Report the result with <see cref="SnapshotReplyStoredInput"/>,
     /// <see cref="SnapshotInstalledInput"/> or <see cref="SnapshotDiscardedInput"/>.
     /// </summary>
     public SnapshotReply? SnapshotReplyToStore { get; set; }
@@ -146,9 +161,13 @@ public sealed class MemberEffects
     }
 
     /// <summary>
-    /// Discards what this step has reported about a state that has become unusable. Listeners cannot process events
-    /// without the state, and a result must not overtake its events.
+    /// Discards the events of this step, and turns its results and reads into failures. Call it when the state has
+    /// become unusable in the middle of a step.
     /// </summary>
+    /// <remarks>
+    /// Listeners read the state while they process events, so the events cannot be delivered. The results must then be
+    /// withheld too, because a client must never see a change in a reply before the listeners have seen it.
+    /// </remarks>
     internal void RetractResults(Failure failure)
     {
         var unknown = new Failure(FailureKind.OutcomeUnknown, $"{failure.Reason} The command may have taken effect.");
@@ -223,7 +242,10 @@ public sealed record MemberStatus(
     /// <inheritdoc cref="LocalMemberInfo.Problem"/>
     public string? Problem { get; init; }
 
-    /// <summary>The last applied entry that is on the member's own disk. Peers retain the log after it.</summary>
+    /// <summary>
+    /// The last applied entry that the member could recover from its own disk after a restart. With Raft, this is the
+    /// applied index. With etcd, it is the end of the member's snapshot. Peers retain the log after it.
+    /// </summary>
     public LogIndex StoredIndex { get; init; }
 
     /// <summary>The smallest memory budget that a learner must support to hold this member's state.</summary>
@@ -246,7 +268,10 @@ public sealed record MemberStatus(
     /// <inheritdoc cref="LocalMemberInfo.IsDiskSpaceLow"/>
     public bool IsDiskSpaceLow { get; init; }
 
-    /// <summary>Whether the member would soon have to pause applying until its current snapshot ends.</summary>
+    /// <summary>
+    /// Whether the member adds to its history faster than it can save it. If this continues, the member must soon pause
+    /// applying entries until its current snapshot is complete.
+    /// </summary>
     public bool IsHistoryNearlyFull { get; init; }
 }
 
@@ -254,7 +279,9 @@ public sealed record MemberStatus(
 /// Commands that a member forwards to the leader, numbered consecutively from <paramref name="FirstCommandNumber"/>.
 /// </summary>
 /// <param name="Attempt">A number that increases each time the member starts to resend its commands.</param>
-/// <param name="Commands">The commands. A message without any only asks whether earlier commands are missing.</param>
+/// <param name="Commands">
+/// The commands. An empty list is a probe, which the leader rejects only if it is missing earlier commands.
+/// </param>
 public sealed record ForwardedCommands(
     ulong Incarnation,
     ulong Attempt,

@@ -88,7 +88,10 @@ public sealed record FilesCheckedInput(bool AreIntact) : MemberInput;
 public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 
 /// <summary>Requests a snapshot that covers at least all entries that have been applied.</summary>
-/// <param name="IsImmediate">Whether to skip waiting for the rest of the log, which may never be committed.</param>
+/// <param name="IsImmediate">
+/// True to save the applied state now. False to wait until the member has also applied the entries that are in its log
+/// now. That wait can be long, because those entries may never be committed.
+/// </param>
 public sealed record SnapshotDueInput(bool IsImmediate = false) : MemberInput;
 
 /// <summary>Entries have been read from the disk for a follower.</summary>
@@ -97,11 +100,17 @@ public sealed record EntriesReadInput(MemberId To, RaftLog Entries) : MemberInpu
 /// <summary>A peer fetches a snapshot from this member. It may get no reply if this member stops.</summary>
 public sealed record SnapshotRequestInput(SnapshotRequest Request, Action<SnapshotReply> Respond) : MemberInput;
 
-/// <summary>A call has ended. A failed connection counts as <see cref="SnapshotUnavailable"/>.</summary>
+/// <summary>
+/// A request for a part of a peer's snapshot has ended. If the connection has failed, the reply is
+/// <see cref="SnapshotUnavailable"/>.
+/// </summary>
 public sealed record SnapshotReplyInput(SnapshotCall Call, SnapshotReply Reply) : MemberInput;
 
 /// <summary>A manifest or a chunk is on the disk, and the snapshot is still incomplete.</summary>
-/// <param name="IsRestart">Whether the manifest has replaced that of a partly received snapshot.</param>
+/// <param name="IsRestart">
+/// Whether the manifest describes another snapshot than the one that was partly received, so that the transfer has
+/// started again.
+/// </param>
 public sealed record SnapshotReplyStoredInput(
     SnapshotChunk MissingChunk,
     SnapshotTransferProgress Progress,

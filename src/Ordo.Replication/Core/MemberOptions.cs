@@ -8,7 +8,10 @@ public sealed record MemberOptions
 {
     public const long DefaultMaxWorkInFlight = 17_500_000;
 
-    /// <summary>About 10 milliseconds, which is well below the interval between heartbeats.</summary>
+    /// <summary>
+    /// About 10 milliseconds of work. A leader sends no heartbeat while it applies entries, so a step must be much
+    /// shorter than the interval between heartbeats.
+    /// </summary>
     public const long DefaultMaxWorkPerStep = 10_000_000;
 
     public required RaftOptions RaftOptions { get; init; }
@@ -29,9 +32,10 @@ public sealed record MemberOptions
     public long MaxWaitingBytes { get; init; } = 256L * 1024 * 1024;
 
     /// <summary>
-    /// The window for the commands that this member has proposed but not yet applied, in the units of
-    /// <see cref="CommandWork"/>. The default holds 3,500 simple commands, or two messages of 1 MB. On etcd,
-    /// <see cref="LogSpace"/> narrows the window.
+    /// Limits the estimated work of the commands that this member has proposed but not yet applied, in the units of
+    /// <see cref="CommandWork"/>. This limit is called the window, and further commands wait until they fit in it. The
+    /// default holds 3,500 simple commands, or two messages of 1 MB. On etcd, <see cref="LogSpace"/> narrows the
+    /// window.
     /// </summary>
     public long MaxWorkInFlight { get; init; } = DefaultMaxWorkInFlight;
 
@@ -57,8 +61,8 @@ public sealed record MemberOptions
     public bool ScaleSnapshotIntervalWithStateSize { get; init; } = true;
 
     /// <summary>
-    /// The largest budget that this member has enough memory for. The cluster uses the lowest value among all its
-    /// voters.
+    /// The largest memory budget that this member supports. The cluster uses the lowest value among its voters, because
+    /// every voter must hold the whole state.
     /// </summary>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
@@ -66,13 +70,19 @@ public sealed record MemberOptions
     public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
 
     /// <summary>
-    /// The most log that is retained for peers that lag behind, however large the state is. See
-    /// <see cref="LogRetention"/>.
+    /// The upper limit for the old log entries that are kept for peers that lag behind. The actual limit grows with the
+    /// state, up to this value. See <see cref="LogRetention"/>.
     /// </summary>
     public long MaxRetainedLogBytes { get; init; } = 8L << 30;
 
-    /// <summary>The part of the reserve on the disk that is for the log. See <see cref="DiskSpace"/>.</summary>
-    /// <remarks>A large interval on a small volume must not make the space low forever.</remarks>
+    /// <summary>
+    /// The free disk space that the member reserves for the growth of its log, which is four snapshot intervals. See
+    /// <see cref="DiskSpace"/>.
+    /// </summary>
+    /// <remarks>
+    /// The margin is at most a quarter of the volume. Otherwise, a large interval on a small volume could require more
+    /// free space than there can ever be, and the member would always report low disk space.
+    /// </remarks>
     public long DiskMarginBytes => Math.Min(4 * SnapshotIntervalBytes, VolumeBytes / 4);
 
     /// <summary>The size of the volume that holds the data directory.</summary>

@@ -36,7 +36,10 @@ internal sealed class StateHashChecker
         }
     }
 
-    /// <summary>Forgets a disconnected or removed peer, because its state may differ after a restart.</summary>
+    /// <summary>
+    /// Forgets the hashes of a disconnected or removed peer. The peer may restart and load its state again, so an
+    /// earlier match or mismatch no longer says anything about it.
+    /// </summary>
     public void RemovePeer(MemberId member)
     {
         _pendingPeerHashes.Remove(member);
@@ -69,9 +72,13 @@ internal sealed class StateHashChecker
     }
 
     /// <summary>
-    /// Compares a peer's hash with the local hash. The first mismatch never stops the member. This gives the other
-    /// peers time to report their hashes.
+    /// Compares a peer's hash with the local hash. Throws if this peer has now differed twice in a row, and the members
+    /// that agree with this one are not a quorum.
     /// </summary>
+    /// <remarks>
+    /// A mismatch does not show which of the two members is wrong. The first one is therefore tolerated, which gives
+    /// the other peers time to report their hashes.
+    /// </remarks>
     private void ThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
     {
         if (hash == state.Hash)

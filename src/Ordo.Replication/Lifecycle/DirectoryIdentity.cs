@@ -21,8 +21,9 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public ClusterProposal? AcceptedProposal { get; init; }
 
     /// <summary>
-    /// The ID of a cluster that has contacted this directory without adding it, or an empty ID. After such a
-    /// contact, the directory takes no part in an initialization.
+    /// The ID of an existing cluster that has contacted this directory without adding it, or an empty ID. After such a
+    /// contact, the directory takes no part in an initialization, because a second cluster would repeat the numbers of
+    /// the existing one.
     /// </summary>
     public Guid DiscoveredClusterId { get; init; }
 

@@ -5,14 +5,16 @@ namespace Ordo.Replication;
 /// <summary>One round of an initialization. It collects every member's answer and decides the next step.</summary>
 /// <remarks>
 /// <para>
-/// Initialization is a two-phase commit, which any member can coordinate. The first round is a survey and writes
-/// nothing. The next rounds offer a <see cref="ClusterProposal"/>, first to the member with the lowest number and then
-/// to all. That order makes concurrent coordinators agree on one proposal. The coordinator commits when a round shows
-/// that all members have accepted it.
+/// Initialization is a two-phase commit, which any member can coordinate. The first round only asks each member for its
+/// state, and writes nothing. The next rounds offer a <see cref="ClusterProposal"/>, first to the member with the
+/// lowest number and then to all. If two coordinators run at once, that first member accepts only one of their
+/// proposals, and both continue with that one. The coordinator commits when a round shows that all members have
+/// accepted the proposal.
 /// </para>
 /// <para>
-/// A directory accepts only one proposal in its life, so two initialized clusters never share a directory. A decision
-/// uses only the answers of its own round, so a repeated request completes an interrupted one by the same rules.
+/// A directory never accepts a second proposal, so two initialized clusters never share a directory. The coordinator
+/// remembers nothing from earlier rounds, and decides only by the current answers. If an initialization is interrupted,
+/// a repeated request therefore finds the accepted proposal and completes it.
 /// </para>
 /// </remarks>
 internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePeer> probes)
@@ -33,7 +35,10 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
             .Order(StringComparer.Ordinal)
             .Concat(_errors.Count + _pendingProbes.Count > 0 ? [ConnectionAdvice] : []);
 
-    /// <summary>Whether this round waits for the probe. An equal probe of another round does not count.</summary>
+    /// <summary>
+    /// Whether this round waits for the reply to this probe. Probes are compared by reference, so that a late reply to
+    /// an equal probe of an earlier round is ignored.
+    /// </summary>
     public bool IsWaitingFor(LifecycleEffect.ProbePeer probe) =>
         _pendingProbes.Exists(pending => ReferenceEquals(pending, probe));
 
@@ -136,7 +141,8 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
                 + "Restart the members with the same settings.";
         }
 
-        // Only the coordinator checks the caller's token, so a member without a token must not initialize the others.
+        // Only the coordinator checks the caller's admin token. If the tokens could differ, a caller could go to a
+        // member that has no token, and initialize the members that do require one.
         return peerReport.AdminTokenHash != ownReport.AdminTokenHash
             ? $"Members {own.From} and {peer.From} have different admin tokens, or only one of them has a token. "
                 + "Restart the members with the same access:adminToken setting."

@@ -87,9 +87,7 @@ public sealed class JoinMachine
 
     public DirectoryState State { get; private set; }
 
-    /// <summary>
-    /// The sequence number of the last flushed log record, or 0 before <see cref="OnStorageOpened"/>.
-    /// </summary>
+    /// <summary>The record number of the last flushed log record, or 0 before <see cref="OnStorageOpened"/>.</summary>
     public ulong FlushedRecordNumber { get; set; }
 
     private bool HasLeftCluster => State is DirectoryState.Removed or DirectoryState.Replaced;
@@ -177,8 +175,9 @@ public sealed class JoinMachine
     /// <summary>Handles a peer's handshake. Returns the rejection, or null if the connection may be used.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        // An existing cluster may know this address under a different member number, so the contact is recorded before
-        // the member numbers are checked.
+        // Record the contact even if the handshake is rejected below. For example, an existing cluster may expect
+        // another member number at this address. The contact still shows that a cluster exists, so this directory must
+        // not help to initialize a second one.
         RecordContactByCluster(handshake);
         if (handshake.To.IsNone)
         {

@@ -172,7 +172,8 @@ public sealed partial class LifecycleMachine
         UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
         if (!IsClosedToPeers)
         {
-            // The peers learn of the commit from this member's next handshake.
+            // The peers have accepted the proposal, but do not know yet that the cluster was created. They learn it
+            // from the configuration in this member's handshake, so connect to them again.
             Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
         }
     }
@@ -260,7 +261,10 @@ public sealed partial class LifecycleMachine
         /// <summary>Why the last complete round made no progress, or null.</summary>
         public string? WaitReason { get; set; }
 
-        /// <summary>Whether a write that creates the external log may take effect after the request ends.</summary>
+        /// <summary>
+        /// Whether this member has asked the external log to create the cluster. That write can still succeed after the
+        /// request has timed out, so the outcome is then unknown.
+        /// </summary>
         public bool HasRequestedExternalLog { get; set; }
 
         /// <summary>The time of the next survey, or the deadline.</summary>

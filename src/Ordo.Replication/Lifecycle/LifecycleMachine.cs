@@ -36,7 +36,9 @@ public sealed partial class LifecycleMachine
     /// <summary>How often a write to a full disk is retried. No event signals that the disk has space again.</summary>
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long a reload waits after a read fault has returned.</summary>
+    /// <summary>
+    /// How long the member waits before it tries again, if its files were unreadable during a reload.
+    /// </summary>
     private static readonly TimeSpan ReloadRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly MemberDirectory _directory;
@@ -260,7 +262,9 @@ public sealed partial class LifecycleMachine
     {
         if (_isReloading)
         {
-            // The files were intact a moment ago, so the read fault has probably returned, and may pass again.
+            // The member reloads only after its files have passed a check, so they were intact a moment ago. The cause
+            // is probably the same temporary read error as before, such as an outage of network storage. Try again
+            // later instead of asking the cluster to replace this member.
             _reloadRetryAt = now + ReloadRetryDelay;
             Effects.Enqueue(_messages.DescribeFailedReload(corruption.MessageWithoutAdvice));
             return;
@@ -378,9 +382,12 @@ public sealed partial class LifecycleMachine
         }
         catch (DiskFullException) when (HasEverJoined(previousState) && _joinMachine.State != DirectoryState.RolledBack)
         {
-            // The member can continue without this write, because only the cluster configuration has changed. The next
-            // update tries to save it again. After a restart, the member learns the configuration from its log or a
-            // peer. A rollback must be saved, because the member might not detect it again.
+            // The disk is full, but the member can continue without this write, because only the cluster configuration
+            // has changed. The next update tries to save it again. After a restart, the member learns the configuration
+            // from its log or a peer.
+            //
+            // A detected rollback is not handled here. It must be saved, because the member might not detect it again
+            // after a restart.
         }
         catch (IOException failure)
         {
@@ -481,7 +488,8 @@ public sealed partial class LifecycleMachine
         _handshakenPeers.Clear();
         if (_reloadCount > 0)
         {
-            // As after a real restart, new connections make the peers resend what the previous member has dropped.
+            // The member was stopped during the reload, so messages from its peers were lost. Peers resend messages
+            // when a connection is reopened, as they do after a real restart.
             Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
             Effects.Enqueue(new LifecycleEffect.ConnectToPeers(identity.Configuration));
         }

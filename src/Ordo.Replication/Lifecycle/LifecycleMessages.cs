@@ -45,7 +45,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 log.ClusterId
             ),
 
-            // Initialization comes last, because it repeats the numbers of a cluster that existed before.
+            // The message mentions 'ordo cluster init' last on purpose. If the cluster has existed before and only its
+            // volume is missing, a new cluster would issue the same numbers again.
             DirectoryState.Uninitialized =>
                 $"This member is not initialized, because its data directory ({options.SettingPrefix}data) "
                     + "holds no cluster. If it has run before, check the path and its volume before you replace "
@@ -66,7 +67,10 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         };
 
     /// <summary>Returns the notification for the current state, or null if the state needs no attention.</summary>
-    /// <remarks>The log has the same explanation as a rejection, and adds the path, which clients do not see.</remarks>
+    /// <remarks>
+    /// The log message is the text that clients get in a rejection, preceded by the path of the data directory. Clients
+    /// do not see that path.
+    /// </remarks>
     public LifecycleEffect.Notify? DescribeState(JoinMachine machine)
     {
         var stateEvent = machine.State switch

@@ -79,7 +79,9 @@ public sealed class MemberDirectory : IDisposable
             }
             else if (!identity.HasEverStarted)
             {
-                // The previous process may have ended before it flushed this identity, which peers will now rely on.
+                // The previous process may have crashed after it wrote the identity file, but before it flushed the
+                // directory. Flush it now. Peers are about to learn this directory's ID, so a power failure must not
+                // undo it.
                 disk.FlushDirectory();
             }
 

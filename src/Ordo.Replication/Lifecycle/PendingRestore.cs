@@ -137,8 +137,9 @@ public sealed class PendingRestore : IDisposable
     }
 
     /// <summary>
-    /// Deletes the files of a failed restore, unless it has begun to write the log. The marker of an earlier attempt
-    /// remains.
+    /// Deletes the files of a failed restore. Does nothing if the restore has already begun to write the member's log.
+    /// If an earlier, interrupted restore has created the marker file, the marker stays, so that the directory still
+    /// cannot be mistaken for an empty one.
     /// </summary>
     /// <returns>Whether the marker was deleted.</returns>
     public bool TryCancel()
@@ -180,7 +181,11 @@ public sealed class PendingRestore : IDisposable
         disk.CreateFile(MarkerFileName).Dispose();
     }
 
-    /// <summary>Frees the space of a partial copy. Files that could belong to a member are only moved aside.</summary>
+    /// <summary>
+    /// Clears the directory after an interrupted restore. Without a log, the snapshot files are only a partial copy of
+    /// the backup, so they are deleted to free their space. All other files could hold a member's data, so they are
+    /// moved to a quarantine folder instead.
+    /// </summary>
     private static void ClearEarlierAttempt(IDisk disk, MemberEnvironment environment)
     {
         if (!WriteAheadLog.Exists(disk))

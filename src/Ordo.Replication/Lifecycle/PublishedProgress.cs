@@ -6,7 +6,8 @@ namespace Ordo.Replication;
 /// <summary>Exposes the progress and health of a running member to code outside its event loop.</summary>
 /// <remarks>
 /// The event loop is the only writer while the member runs. Each value can be read from any thread. This class does not
-/// use the life cycle's lock. Handshakes hold that lock during disk writes, which would block the event loop.
+/// use the lock that guards the <see cref="LifecycleMachine"/>. Handshakes hold that lock during disk writes, which
+/// would block the event loop.
 /// </remarks>
 public sealed class PublishedProgress
 {
@@ -77,7 +78,9 @@ public sealed class PublishedProgress
         _rejectsBulkData = !member.VoterWithLowDiskSpace.IsNone;
         _shouldDelayMessages = member.ShouldDelayMessages;
 
-        // A member that reloads its state replays old commands. That must not bring back a revoked credential.
+        // A member that reloads its state returns to its snapshot and replays the log, so its state is older for a
+        // while. Keep publishing the newer values until the replay has caught up. Otherwise, a revoked token would be
+        // accepted again.
         if (member.State.Position >= _highestPosition)
         {
             _highestPosition = member.State.Position;

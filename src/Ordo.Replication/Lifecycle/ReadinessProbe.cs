@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 /// The probe is submitted as a linearizable read, so it detects a lost quorum even on an idle member. The member is
 /// ready if a quorum confirms the read in time, the member is running, and its log backend accepts commands.
 /// </remarks>
-/// <param name="lifecycle">The life cycle of the member.</param>
+/// <param name="lifecycle">The state machine that knows whether the member is running.</param>
 /// <param name="getTime">Reads the member's monotonic clock.</param>
 /// <param name="timeout">How long to wait for a quorum to confirm the read.</param>
 /// <param name="onCompleted">Receives the result, exactly once.</param>

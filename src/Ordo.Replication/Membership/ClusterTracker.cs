@@ -39,7 +39,10 @@ internal sealed class ClusterTracker
     /// <summary>The latest committed cluster configuration that this member has adopted.</summary>
     public ClusterConfiguration Configuration => _membership.Configuration;
 
-    /// <summary>The configuration, or the newer one of the data directory while the log is replayed.</summary>
+    /// <summary>
+    /// The newer of <see cref="Configuration"/> and the configuration that the data directory had at startup. After a
+    /// restart, the directory's is newer until the member has replayed the changes in its log.
+    /// </summary>
     public ClusterConfiguration NewestConfiguration =>
         _step.Options.InitialConfiguration is var stored && stored.Version > Configuration.Version
             ? stored
@@ -79,8 +82,9 @@ internal sealed class ClusterTracker
     {
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
 
-        // The log's own list of voters counts too. A member that awaits repair applies no membership changes, so its
-        // configuration can be old. If that member leads, it must still find a successor among the current voters.
+        // Accept a status from a member of the applied configuration, or from a voter that only the log lists so far. A
+        // member that awaits repair applies no membership changes, so its configuration can be old. If that member
+        // leads, it still needs the statuses of the current voters to choose a successor.
         var entry = Configuration.FindMember(from);
         if (entry is null && !_backend.PossibleLeaders.Contains(from))
         {
@@ -90,7 +94,8 @@ internal sealed class ClusterTracker
         Peers.Record(from, status, _applied.Index);
         if (status.IsAwaitingRepair)
         {
-            // No membership change may rely on a peer that does not hold the state.
+            // The peer's history is damaged, so it has no usable copy of the state. Treat it as not running. Otherwise,
+            // a membership change could count on it and remove the last intact copy.
             StopRelyingOn(from);
             return true;
         }
@@ -138,8 +143,9 @@ internal sealed class ClusterTracker
             && !_applied.State.AccessControl.IsAllowed(change.Principal, Permission.Admin, "")
         )
         {
-            // The sender is no longer an admin. The state of a leader contains every acknowledged revocation.
-            // Without a leader, the change is a command, whose permission is checked again when it is applied.
+            // The sender has lost the admin permission. With Raft, only the leader reaches this check, and its state
+            // includes every revocation that was acknowledged. With etcd, this member's state may be behind. There, the
+            // change is a command, so its permission is checked again when it is applied.
             _step.Effects.CommandFailures.Add((change.Callback, ConfigurationProposal.PermissionLost));
         }
         else

@@ -4,8 +4,9 @@ namespace Ordo.Replication;
 
 /// <summary>A cluster configuration that this member proposes. It answers the operator's request once.</summary>
 /// <remarks>
-/// A backend that submits the configuration as a command uses this object as the command's callback. The callback
-/// matters only if the command has no effect, because an applied configuration ends the proposal first.
+/// With etcd, the configuration is submitted as a command, and this object is that command's callback. If the command
+/// succeeds, the member adopts the configuration and ends the proposal before the callback runs. The callback therefore
+/// only has to report failures, which is why <see cref="OnCompleted"/> always fails the request.
 /// </remarks>
 /// <param name="request">The operator's request, or null for an automatic change.</param>
 public sealed class ConfigurationProposal(
@@ -85,7 +86,9 @@ public sealed class ConfigurationProposal(
         }
         else
         {
-            // A snapshot or a handshake can skip the proposed version, and does not show who proposed that version.
+            // Another configuration was applied. If it has the proposed version, a concurrent change has won. If it has
+            // a later version, this member has skipped versions through a snapshot or a handshake. The skipped version
+            // may or may not have been this proposal, so the outcome is unknown.
             var hasSkippedVersion = applied.Version > configuration.Version;
             effects.CommandFailures.Add((callback, hasSkippedVersion ? Interrupted : Superseded));
         }

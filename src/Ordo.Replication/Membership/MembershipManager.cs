@@ -80,9 +80,14 @@ internal sealed class MembershipManager(
     /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
     /// </summary>
     /// <remarks>
-    /// A member that waits to join counts too. The leader could let it join with an old version while the command that
-    /// raises the level is on its way to the log. A permanent learner that has not connected does not count. If it is
-    /// too old, it stops at that command until it is upgraded.
+    /// <para>
+    /// A member that waits to join counts too. Otherwise, the leader could let it join with an old version while the
+    /// command that raises the level is on its way to the log.
+    /// </para>
+    /// <para>
+    /// A permanent learner that has not connected does not count, so a learner that is down cannot block an upgrade. If
+    /// it is too old, it stops when it reaches that command, and must be upgraded.
+    /// </para>
     /// </remarks>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
@@ -179,7 +184,10 @@ internal sealed class MembershipManager(
         return IsChangeInProgress;
     }
 
-    /// <summary>Fails a premature promotion as unavailable, so that the client retries until its timeout.</summary>
+    /// <summary>
+    /// Returns a failure if the request promotes a learner that has not caught up yet. The failure is "unavailable" and
+    /// not a rejection, so the client keeps retrying while the learner catches up.
+    /// </summary>
     private Failure? CheckLearnerIsCaughtUp(MembershipChange change, ILogBackend log) =>
         change is MembershipChange.PromoteLearner
         && Configuration[change.MemberNumber] is { ShouldBeVoter: false } learner
@@ -431,7 +439,11 @@ internal sealed class MembershipManager(
         return log.CheckCanContinueWith(next.Voters, unreachable);
     }
 
-    /// <summary>A member never promotes itself, because only its peers check its handshake.</summary>
+    /// <summary>
+    /// Returns whether another member has caught up with the log. It is false for this member, so that a learner never
+    /// promotes itself. A promotion checks the capacity in the learner's handshake, and only its peers have received
+    /// that handshake.
+    /// </summary>
     private bool IsCaughtUpPeer(MemberId member, ILogBackend log) => member != self && log.IsMemberCaughtUp(member);
 
     private bool IsMemberAlive(MemberId member, Instant now) =>

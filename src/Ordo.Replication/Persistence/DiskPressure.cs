@@ -26,9 +26,10 @@ internal sealed class DiskPressure(StepContext step, AppliedState applied, Clust
     /// <summary>Whether new messages should wait, because a voter receives them faster than it can save them.</summary>
     public bool ShouldDelayMessages { get; private set; }
 
-    /// <remarks>
-    /// Another voter counts too, because it may need this member's snapshot, which must fit on its disk.
-    /// </remarks>
+    /// <summary>
+    /// Whether to free disk space at once. This is also the case if another voter is low on space. That voter may need
+    /// a copy of this member's snapshot, and the copy must fit on its disk.
+    /// </summary>
     public bool IsReclaimUrgent => Space.Level != DiskSpaceLevel.Ample || !VoterWithLowSpace.IsNone;
 
     /// <summary>Compares the free space with what the current state needs.</summary>
@@ -53,14 +54,20 @@ internal sealed class DiskPressure(StepContext step, AppliedState applied, Clust
         return hasLevelChanged;
     }
 
-    /// <summary>Call this when a status has arrived, and periodically, because a voter can become silent.</summary>
+    /// <summary>
+    /// Recomputes whether bulk data is rejected or delayed. Call this when a peer's status has arrived. Also call it
+    /// periodically, because the last status of a voter stops counting once that voter has been silent for too long.
+    /// </summary>
     public void UpdateLimitsOnBulkData()
     {
         VoterWithLowSpace = FindVoter(IsLow, static status => status.IsDiskSpaceLow);
         ShouldDelayMessages = !FindVoter(IsHistoryNearlyFull, static status => status.IsHistoryNearlyFull).IsNone;
     }
 
-    /// <summary>Returns a running voter that is in some condition, or none.</summary>
+    /// <summary>
+    /// Returns a current or future voter that meets a condition, or none. This member is checked first, and then the
+    /// peers that have recently sent a status.
+    /// </summary>
     private MemberId FindVoter(bool isSelfAffected, Func<MemberStatus, bool> isPeerAffected)
     {
         var peers = cluster.Peers.GetRunning(PeerStatusTable.SilenceTimeout);

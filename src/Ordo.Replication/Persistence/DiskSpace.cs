@@ -12,7 +12,10 @@ internal enum DiskSpaceLevel
     Low,
 }
 
-/// <summary>Relates the real free space on a member's volume to the space that the member needs to free some.</summary>
+/// <summary>
+/// Compares the free space on a member's volume with the space that a cleanup needs. Freeing disk space first takes
+/// more space, so a member must not let its volume fill up.
+/// </summary>
 /// <remarks>
 /// <para>
 /// The budgets count logical bytes, but the volume also holds garbage: the log, deleted items, and files that only an
@@ -27,7 +30,9 @@ internal enum DiskSpaceLevel
 /// <param name="marginBytes">Extra space for the log, which keeps growing while the member frees space.</param>
 internal sealed class DiskSpace(long marginBytes)
 {
-    /// <summary>An entry is written to the log, and later to the snapshot.</summary>
+    /// <summary>
+    /// Each entry takes disk space twice. It is written to the log, and its data is later written to a snapshot.
+    /// </summary>
     private const int WritesPerEntry = 2;
 
     /// <summary>The last measurement minus what has probably been written since, or null without one.</summary>
@@ -51,7 +56,10 @@ internal sealed class DiskSpace(long marginBytes)
 
     public void OnMeasured(long? freeBytes) => _freeBytes = freeBytes;
 
-    /// <summary>Counts an entry, because fast publishers can fill the margin between two measurements.</summary>
+    /// <summary>
+    /// Subtracts an applied entry from the estimated free space. The space is measured only periodically, and fast
+    /// publishers could use up the whole margin between two measurements.
+    /// </summary>
     public void OnApplied(int entryBytes) => _freeBytes -= WritesPerEntry * entryBytes;
 
     public bool Fits(long bytes) => _freeBytes is null || _freeBytes >= bytes;

@@ -22,7 +22,9 @@ internal sealed class HistoryRepair(
     /// <summary>Handles damage that the scrub or a snapshot has found in the background.</summary>
     public void OnDamageFoundInBackground(string damage)
     {
-        // A sole voter continues, and a new snapshot can replace a file that is missing from the old one.
+        // A sole voter has no peer to copy from, so it keeps using its state. Save a snapshot at once, because that may
+        // repair the damage. For example, if a file is missing from the old snapshot, the store may still be able to
+        // read the data and save it again.
         if (!cluster.HasOtherVoters && !snapshots.IsSaving && damage != applied.HistoryDamage)
         {
             snapshots.RequestImmediately();
@@ -31,7 +33,11 @@ internal sealed class HistoryRepair(
         OnDamageFound(damage);
     }
 
-    /// <summary>Handles damage that has not affected a command. A sole voter keeps serving what it can read.</summary>
+    /// <summary>
+    /// Handles damage that was found outside a command, so that the state in memory is still consistent. A member with
+    /// other voters stops using its state and copies a peer's. A sole voter cannot do that, so it keeps serving the
+    /// requests that do not touch the damaged part.
+    /// </summary>
     public void OnDamageFound(string damage)
     {
         if (applied.IsAwaitingRepair)
@@ -62,7 +68,9 @@ internal sealed class HistoryRepair(
         UpdateApplyMode();
         if (saved.IsHistoryDamaged && snapshots.IsHistoryFull && applied.HistoryDamage is { } damage)
         {
-            // Only a snapshot can end the pause, and the damage prevents one. A sole voter would wait forever.
+            // Applying has paused until a snapshot moves history from memory to disk, but the damage makes the snapshot
+            // fail. A sole voter would stay paused forever while its requests time out. Stop using the state, so that
+            // they fail with the real cause.
             AbandonState(damage);
         }
     }

@@ -22,19 +22,30 @@ public interface IHistoryStore : IHistoryReader, IDisposable
 
     /// <summary>Starts to remove deleted items in the background, if that is due. Call it periodically.</summary>
     /// <param name="isUrgent">
-    /// Whether disk space is scarce. The store then neither pauses nor waits for much surplus.
+    /// Whether disk space is scarce. The store then does not pause between cleanups, and starts one even if it frees
+    /// only a little.
     /// </param>
-    /// <returns>Whether the files that were saved last take space that another save would free.</returns>
+    /// <returns>
+    /// Whether a new snapshot would free disk space. A cleanup writes new files, but the old ones remain on disk for as
+    /// long as the latest snapshot lists them.
+    /// </returns>
     bool ReclaimSpace(bool isUrgent);
 
-    /// <summary>Returns whether a table has enough deleted items to be rewritten.</summary>
-    /// <remarks>Keys and messages expire all the time. Other deletions are rare, and the law may require them.</remarks>
+    /// <summary>Returns whether a table holds enough deleted items that it should be rewritten without them.</summary>
+    /// <remarks>
+    /// Expiring keys and messages are deleted all the time, so their tables are rewritten only when they are more than
+    /// 1.5 times as large as necessary. Other tables are rewritten after any deletion. Such deletions are rare, and the
+    /// law may require that the data really disappears from the disk.
+    /// </remarks>
     /// <param name="stored">The size of the table, in the same unit as <paramref name="retained"/>.</param>
     static bool HasSurplus(HistoryTable table, long stored, long retained) =>
         stored > (table is HistoryTable.ExpiringKeys or HistoryTable.Messages ? retained * 3 / 2 : retained);
 }
 
-/// <summary>Replaces a store that could not be opened, so that no read reports an item as absent.</summary>
+/// <summary>
+/// Stands in for a store that could not be opened. Every read throws. An empty store would instead report each
+/// idempotency key as unused, and a retry would get a second number.
+/// </summary>
 internal sealed class DamagedHistoryStore(string damage) : IHistoryStore
 {
     public HistoryItem? Find(HistoryTable table, HistoryKey key) => throw new HistoryReadException(damage);

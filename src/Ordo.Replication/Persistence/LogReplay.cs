@@ -33,8 +33,9 @@ internal sealed class LogReplay(SnapshotManifest? snapshot)
         _commitIndex = LogIndex.Max(_commitIndex, batch.CommitIndex);
         if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm || batch.PrevLogIndex.Value <= snapshot?.LastIncludedIndex)
         {
-            // The earlier entries are gone, or are in the snapshot. The log restarts at this record, so that entries
-            // which were retained for peers need not fit in memory.
+            // Either the entries before this record are gone, or the snapshot already includes them. Drop what has been
+            // collected so far, and start again at this record. The disk can hold far more old entries for lagging
+            // peers than would fit in memory.
             _entries.Clear();
             _baseIndex = batch.PrevLogIndex;
             _baseTerm = batch.PrevLogTerm;

@@ -67,8 +67,9 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     /// <summary>Performs the most urgent work, and returns what the caller must do next.</summary>
     public LogWorkerAction Step()
     {
-        // Deleting a segment takes milliseconds, and a large snapshot frees many. Records and segments therefore
-        // alternate. On a full disk the segments go first, because the record may need their space.
+        // A large snapshot makes many segments obsolete, and deleting each one takes milliseconds. A record must not
+        // wait for all of them, so the worker alternates between deleting a segment and writing a record. On a full
+        // disk, it deletes all the segments first, because the record may need their space.
         var isRecordDue = _isPendingRecordWritten || (_isRecordNext && _pendingRecord is not null);
         _isRecordNext = false;
         if (_isSegmentReleasePending && !isRecordDue)

@@ -39,7 +39,8 @@ public sealed class MemberStorage : IDisposable
     private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
-    // There are two from the installation of a snapshot until the member has chosen between the states.
+    // The open history stores. There is normally one. A received snapshot brings a second one, and both stay open until
+    // the member has decided whether to use that snapshot or to keep its own state.
     private volatile IHistoryStore[] _historyStores = [];
 
     private MemberStorage(
@@ -58,7 +59,8 @@ public sealed class MemberStorage : IDisposable
         _disk = disk;
         _maxRecordPayloadBytes = options.MaxPayloadBytes;
 
-        // The simulator has tiny segments. It thus gets tiny chunks too, and its transfers take many steps.
+        // Limit a snapshot's chunks to the size of a log segment. This matters only to the simulator, whose segments
+        // are tiny. Its small snapshots are then sent in many chunks, as large ones are in production.
         Snapshots = SnapshotStore.Open(disk, identity, Math.Min(SnapshotChunk.MaxLength, options.SegmentBytes));
         var state = LoadLatestState(Snapshots, modules, adminTokenHash);
         var replay = new LogReplay(Snapshots.Latest);
@@ -76,7 +78,9 @@ public sealed class MemberStorage : IDisposable
             baseIncarnation
         );
 
-        // Only now is it certain that the manifest fits the log, and that the files which it does not list are unused.
+        // Recover deletes the files that the snapshot's manifest does not list, so it must come last. If the manifest
+        // were outdated and did not fit the log, the code above would have thrown, and those files could still be
+        // needed.
         Snapshots.Recover();
     }
 
@@ -151,7 +155,9 @@ public sealed class MemberStorage : IDisposable
 
         storage.FlushLog();
 
-        // A member starts its log at the snapshot. What it had retained for peers could fill the disk.
+        // Release the segments that the snapshot includes. The previous process may have kept them for lagging peers.
+        // This process tracks and sends only the entries after its snapshot, so the older ones would just take up disk
+        // space.
         while (storage.ReleaseOldestSegment(raftState.SnapshotIndex)) { }
 
         try
@@ -218,8 +224,9 @@ public sealed class MemberStorage : IDisposable
 
     /// <summary>Recycles or deletes the oldest log segment if a durable snapshot includes all its entries.</summary>
     /// <remarks>
-    /// If the segment being written is corrupt, this method makes it obsolete too. It first flushes the term and the
-    /// vote to a new segment, so that they are not lost.
+    /// The segment that is being written is normally never released. If it is corrupt and the snapshot includes all its
+    /// entries, this method first writes the term and the vote to a new segment. The corrupt segment can then be
+    /// released without losing them.
     /// </remarks>
     /// <returns>Whether another call would release another segment.</returns>
     public bool ReleaseOldestSegment(LogIndex snapshotIndex)
@@ -325,8 +332,9 @@ public sealed class MemberStorage : IDisposable
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            // A peer's snapshot was installed while this job was queued. That snapshot is at least as new. The member
-            // may continue with its own state, so its tails must still leave the memory.
+            // A peer's snapshot was installed on disk while this job was queued. It is at least as new, so the working
+            // state need not be saved. However, the member may decide to keep its own state. The history that this
+            // state has collected in memory must therefore still be written to its store.
             snapshot.StateSnapshot.VerifyContentHash();
             StateFiles.SaveHistory(Snapshots, snapshot.History, stop);
             return;

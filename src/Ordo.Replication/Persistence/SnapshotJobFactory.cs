@@ -81,11 +81,13 @@ public sealed class SnapshotJobFactory(
             yield return () => report(new FilesCheckedInput(storage.AreFilesIntact(stop)));
         }
 
-        // A follower needs only its latest read. Outdated ones would pile up in front of it on an unstable link.
+        // Keep only the latest read for each follower. On an unstable link, the leader requests new reads faster than
+        // the disk serves them, and the one that matters would wait behind outdated ones.
         foreach (var read in effects.EntriesToRead)
         {
-            // Each waiting read has exactly one job, which removes it on another thread. TryUpdate fails if that has
-            // just happened, and the new read then needs a job of its own.
+            // If a read for this follower is still waiting, replace it, and let its job perform the new read. That job
+            // runs on another thread, and may have just removed the old read. TryUpdate then fails, and the new read
+            // needs a job of its own.
             var isReplaced =
                 _waitingReads.TryGetValue(read.To, out var outdated)
                 && _waitingReads.TryUpdate(read.To, read, outdated);
@@ -181,7 +183,8 @@ public sealed class SnapshotJobFactory(
         {
             switch (reply)
             {
-                // A snapshot at the same index repairs a damaged history.
+                // Accept a snapshot even if it ends at the same index as this member's own. A member with damaged
+                // history needs an intact copy, which does not have to be newer.
                 case ManifestReply { Manifest: var manifest }
                     when manifest.LastIncludedIndex >= (snapshots.Latest?.LastIncludedIndex ?? 1):
                     snapshots.BeginReceive(manifest);
@@ -190,7 +193,7 @@ public sealed class SnapshotJobFactory(
                     snapshots.WriteChunk(data.Chunk, data.Bytes.Span);
                     return ContinueOrInstall(isRestart: false);
                 default:
-                    // A snapshot of this member has overtaken the incoming one.
+                    // The incoming snapshot is obsolete, because this member has meanwhile saved a newer one.
                     return new SnapshotDiscardedInput(IsDiskFull: false);
             }
         }

@@ -24,8 +24,8 @@ internal sealed class SnapshotSaver(
     private LogIndex? _requestedIndex;
 
     /// <summary>
-    /// Whether to save a snapshot without waiting for that index. The index may be committed only after a peer has
-    /// caught up, and the peer may need a new snapshot for that.
+    /// Whether to save a snapshot now, without waiting for <see cref="_requestedIndex"/>. Waiting could block forever.
+    /// That entry may be committed only once a peer has caught up, and the peer may need the new snapshot to do so.
     /// </summary>
     private bool _isImmediateSnapshotDue;
 
@@ -50,7 +50,10 @@ internal sealed class SnapshotSaver(
     /// <summary>Whether applying must pause until a snapshot has moved history from memory to disk.</summary>
     public bool IsHistoryFull => _schedule.IsHistoryFull(applied.State.History, ScheduledStateBytes);
 
-    /// <summary>Whether that pause is near. Delaying messages helps only while a snapshot is on its way.</summary>
+    /// <summary>
+    /// Whether applying will soon have to pause, so that new messages should be delayed. This is true only while a
+    /// snapshot is being saved, because the purpose of the delay is to let that snapshot finish.
+    /// </summary>
     public bool IsHistoryNearlyFull =>
         IsSaving && _schedule.IsHistoryNearlyFull(applied.State.History, ScheduledStateBytes);
 
@@ -61,7 +64,10 @@ internal sealed class SnapshotSaver(
     public bool HasFinalSnapshotEnded =>
         _finalIndex is { } index && (SavedIndex >= index || _hasFinalSnapshotFailed || applied.IsAwaitingRepair);
 
-    /// <summary>The size with which the interval between snapshots grows.</summary>
+    /// <summary>
+    /// The size of the state that the schedule uses to lengthen the interval between snapshots. It is 0 if the interval
+    /// is fixed.
+    /// </summary>
     private long ScheduledStateBytes =>
         step.Options.ScaleSnapshotIntervalWithStateSize ? applied.State.WorkingStateBytes : 0;
 
@@ -77,7 +83,11 @@ internal sealed class SnapshotSaver(
         RequestForWholeLog();
     }
 
-    /// <summary>Replaces a corrupt file. Any entry in the log may be affected, so a snapshot must cover all.</summary>
+    /// <summary>
+    /// Requests the snapshots that make a corrupt file obsolete. The first one starts at once, and replaces a corrupt
+    /// snapshot. A corrupt log segment may hold entries that are not applied yet, so it can be deleted only after a
+    /// snapshot of the whole log.
+    /// </summary>
     public void OnCorruptFileFound()
     {
         _hasCorruptFile = true;
@@ -85,7 +95,10 @@ internal sealed class SnapshotSaver(
         RequestForWholeLog();
     }
 
-    /// <remarks>A peer with damaged history may need a newer snapshot. It keeps asking until one is saved.</remarks>
+    /// <remarks>
+    /// A peer with damaged history needs a snapshot that is at least as new as its own state. If the latest snapshot is
+    /// too old for that, this member saves a new one. The peer repeats its request until that snapshot exists.
+    /// </remarks>
     public void ServePeerRequest(SnapshotRequestInput input)
     {
         step.Effects.SnapshotRequestsToServe.Add(input);
@@ -139,7 +152,8 @@ internal sealed class SnapshotSaver(
         var canRetainLog = (saved.Succeeded || saved.IsHistoryDamaged) && !_hasCorruptFile;
         if (FulfillsRequest(saved.Index))
         {
-            // If the snapshot failed, the scrub finds and reports a corrupt file again.
+            // Close the request even if the snapshot has failed. The corrupt file then still exists, so the scrub will
+            // find it again and cause a new request.
             _requestedIndex = null;
             _hasCorruptFile = false;
         }
@@ -149,13 +163,15 @@ internal sealed class SnapshotSaver(
             SavedIndex = LogIndex.Max(SavedIndex, saved.Index);
             backend.OnSnapshotSaved(saved.Index);
 
-            // The store has just learned which items were deleted. The scrub may also have a replaced file open, which
-            // keeps its space until the scrub continues.
+            // If disk space is scarce, run the scrub now, which frees space in two ways. It starts the store's cleanup,
+            // and the store has just learned from the snapshot which items were deleted. The scrub may also still have
+            // a file of the old snapshot open, whose space is freed only when the scrub moves on.
             step.Effects.ShouldScrub |= disk.IsReclaimUrgent;
         }
         else
         {
-            // The next start catches up from the previous snapshot, as after a crash.
+            // A shutdown does not retry a failed snapshot. The next start catches up from the previous snapshot, as it
+            // would after a crash.
             _hasFinalSnapshotFailed |= saved.Index >= _finalIndex;
         }
 
@@ -197,7 +213,10 @@ internal sealed class SnapshotSaver(
             || IsDueForDiskSpace();
     }
 
-    /// <remarks>A snapshot that does not fit would only take the space that the log still has.</remarks>
+    /// <remarks>
+    /// An early snapshot is started only if it fits on the disk. Otherwise, it would fail after using up the free space
+    /// that the log still needs.
+    /// </remarks>
     private bool IsDueForDiskSpace() =>
         disk.IsLow
         && disk.Space.Fits(applied.State.WorkingStateBytes)

@@ -21,21 +21,35 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     /// <summary>The work of reading an entry and passing it to the state, which the state does not count.</summary>
     private const int WorkPerEntry = 2000;
 
-    /// <summary>About how much disk bandwidth the snapshots of <see cref="IsOverdue"/> use on average.</summary>
+    /// <summary>
+    /// Limits the disk bandwidth that the snapshots of <see cref="IsOverdue"/> use on average. For example, a state of
+    /// 60 MiB is overdue after about 60 seconds.
+    /// </summary>
     private const int OverdueBytesPerSecond = 1024 * 1024;
 
     private const int MinOverdueSeconds = 10;
 
-    /// <summary>The work that counts as one byte of the interval. By default, it ends after about 2 seconds.</summary>
+    /// <summary>
+    /// Converts work into bytes of log, so that a few small but expensive commands also complete the minimum interval.
+    /// The default interval of 16 MiB corresponds to about 2 seconds of work.
+    /// </summary>
     private const int WorkPerIntervalByte = 120;
 
-    /// <summary>Limits the tail, so that all tails together need no more memory than a large working state.</summary>
+    /// <summary>
+    /// The tail is the history that was added since the last snapshot and is still in memory. With a large working
+    /// state, a snapshot is due when the tail reaches half the size of that state. Applying pauses at twice that limit,
+    /// so all tails together need about as much memory as the working state at most.
+    /// </summary>
     private const int StateBytesPerTailByte = 2;
 
-    /// <summary>Each failed snapshot can leave a frozen tail, which every lookup must search.</summary>
+    /// <summary>
+    /// Applying pauses when this many frozen tails wait to be stored. Each failed snapshot can leave one more in
+    /// memory, and every lookup must search them all.
+    /// </summary>
     private const int MaxFrozenTails = 4;
 
-    // Deleted history waits this long for a snapshot, or longer if these snapshots would use more bandwidth.
+    // Deleted history leaves the disk only after a snapshot, so a deletion causes one after 30 seconds. For a large
+    // state, the wait is longer, so that these snapshots write no more than 8 MiB per second on average.
     private const int MinReclaimSeconds = 30;
     private const int ReclaimBytesPerSecond = 8 * 1024 * 1024;
 
@@ -96,7 +110,10 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
         AppliedBytes + Math.Max(0, deletedStateBytes) >= minBytes
         || (_deletedSince is not null && now >= _lastEndedAt + RetryDelay);
 
-    /// <summary>Returns whether the store must take the tail, or learn which items it may drop.</summary>
+    /// <summary>
+    /// Returns whether the history needs a snapshot. It does if too much of it is in memory. It also does some time
+    /// after a deletion, because the store learns only from a snapshot which items it may remove.
+    /// </summary>
     public bool IsDueForHistory(HistoryLayers history, long stateBytes, Instant now) =>
         history.TailBytes >= GetTailLimit(stateBytes)
         || IsHistoryFull(history, stateBytes)
@@ -108,8 +125,9 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
 
     /// <summary>Returns whether new messages should wait, so that applying does not have to pause.</summary>
     /// <remarks>
-    /// A pause also stops numbers, and lasts until the snapshot ends. That takes seconds for a large working state. For
-    /// a small one, the pause is shorter than a delay would be.
+    /// A pause stops all commands, including those that issue numbers, until the current snapshot is complete. That
+    /// takes seconds for a large working state, so it is better to delay only the messages. A small state is saved so
+    /// quickly that the pause is shorter than the delay would be, so this method returns false for it.
     /// </remarks>
     public bool IsHistoryNearlyFull(HistoryLayers history, long stateBytes) =>
         GetTailLimit(stateBytes) is var limit && limit > 2 * minBytes && MeasureTails(history) >= limit + (limit / 2);

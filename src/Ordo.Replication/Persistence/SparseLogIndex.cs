@@ -8,12 +8,16 @@ internal readonly record struct LogExtent(LogIndex PrevIndex, LogIndex LastIndex
 
 /// <summary>Finds entries in the write-ahead log. This class is thread-safe.</summary>
 /// <remarks>
-/// A record replaces all entries after its previous index, so the files can hold several versions of an entry. The
-/// index refers only to the newest one.
+/// The log files are only appended to. When a new leader overwrites entries, the member appends a record that replaces
+/// all entries after its <c>PrevLogIndex</c>. The files can therefore hold several versions of an entry, and this index
+/// refers only to the newest one.
 /// </remarks>
 internal sealed class SparseLogIndex
 {
-    /// <summary>An extent is read at once. It exceeds this size only if it is a single record.</summary>
+    /// <summary>
+    /// The size up to which adjacent records are merged into one extent. A read loads a whole extent, so this limits
+    /// the size of a read. A single larger record is an extent of its own.
+    /// </summary>
     private const int MaxExtentBytes = 512 * 1024;
 
     private readonly Lock _lock = new();

@@ -18,7 +18,9 @@ internal sealed class BudgetProposer(long memoryCapacity, long diskCapacity) : I
     /// report the outcome to this object.
     /// </summary>
     /// <param name="current">The budgets in this member's state.</param>
-    /// <param name="smallest">The smallest capacity among those voters, or null if it is not known.</param>
+    /// <param name="smallest">
+    /// The smallest capacities among all current and future voters, or null if they are not known.
+    /// </param>
     public SetBudgetsCommand? TryStartProposal(IQuotasView current, (long Memory, long Disk)? smallest)
     {
         if (_isProposalPending)

@@ -21,7 +21,9 @@ internal sealed class CapacityMonitor(
             return;
         }
 
-        // Comparing all voters is too slow for every step. It is needed only to raise a budget, which can wait.
+        // Lowering a budget needs only this member's own capacity, so it is checked in every step. Raising one needs
+        // the capacities of all voters. Collecting those is slower and not urgent, so it happens only when a status is
+        // due.
         var smallest = step.IsStatusDue && health.IsCaughtUp ? GetSmallestCapacities() : null;
         if (
             health.Current.CommandRejection is null
@@ -33,7 +35,10 @@ internal sealed class CapacityMonitor(
         }
     }
 
-    /// <summary>Returns the members that keep the budget from rising, as none is known to support more.</summary>
+    /// <summary>
+    /// Returns the current and future voters that keep the budget from rising. Such a voter either supports no larger
+    /// budget, or has not reported its capacity.
+    /// </summary>
     public IEnumerable<MemberId> GetLimitingMembers(BudgetKind kind)
     {
         var budget = kind == BudgetKind.Memory ? applied.State.Quotas.Memory : applied.State.Quotas.Disk;

@@ -17,11 +17,17 @@ internal enum CommandClass
     /// <summary>A command with which a member cleans up after the user, such as the expiry of a lease.</summary>
     Cleanup,
 
-    /// <summary>A member's change of the feature level or the budget. No later command may overtake it.</summary>
+    /// <summary>
+    /// A command with which a member changes the feature level or the budgets. Later commands may depend on that
+    /// change, so they must not overtake it.
+    /// </summary>
     Prerequisite,
 }
 
-/// <summary>One user's commands of one class. Sources share the apply work and the space of the log fairly.</summary>
+/// <summary>
+/// The unit of fair sharing, which is one user's commands of one class. Each source gets a fair share of the time for
+/// applying commands, and of the space in the log.
+/// </summary>
 /// <param name="UserId">
 /// The <see cref="AccessUser.Id"/>, which is the same for a token and a certificate. All callers without a valid
 /// credential share one ID, and the member and the program that embeds it share another.
@@ -50,7 +56,10 @@ internal readonly record struct CommandSource(ulong UserId, CommandClass Class)
         return Of(input.Principal, command.RequiredPermission, command.IsRenewal, state);
     }
 
-    /// <summary>Returns the source of a log entry. Cleanups and prerequisites count as administration here.</summary>
+    /// <summary>
+    /// Returns the source of a command that is already in the log. This overload does not decode the command's fields,
+    /// so it cannot recognize cleanups and prerequisites. They count as the member's own commands.
+    /// </summary>
     public static CommandSource Of(ReadOnlySpan<byte> encodedCommand, OrdoState state)
     {
         var (sender, permission, isRenewal) = CommandCodec.Classify(encodedCommand, state.Modules);

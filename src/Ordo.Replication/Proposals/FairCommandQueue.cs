@@ -9,13 +9,15 @@ namespace Ordo.Replication;
 /// </summary>
 /// <remarks>
 /// <para>
-/// This is a form of fair queuing (Demers, Keshav and Shenker, SIGCOMM 1989). A command starts, in virtual time, when
-/// the previous command of its source finishes, and it finishes after its work. The command that finishes first is
-/// next. A source that was idle starts at the current virtual time, so it cannot save up credit.
+/// This is a form of fair queuing (Demers, Keshav and Shenker, SIGCOMM 1989). It uses a virtual clock that counts work
+/// instead of seconds. A command starts on that clock when the previous command of its source finishes, and it finishes
+/// after its estimated work. The command with the earliest finish is next. For example, if each command of user A costs
+/// 10 and each of user B costs 1, B gets ten commands through for each one of A. A source that was idle starts at the
+/// current virtual time, so it cannot save up credit.
 /// </para>
 /// <para>
-/// A user's renewals are a source of their own and need little work, so they overtake a backlog of other commands.
-/// They have no strict priority, because a flood of renewals could then starve all other commands.
+/// A user's renewals are a source of their own and need little work, so they overtake a backlog of other commands. They
+/// have no strict priority, because a flood of renewals could then starve all other commands.
 /// </para>
 /// </remarks>
 internal sealed class FairCommandQueue(MemberOptions options)
@@ -29,7 +31,9 @@ internal sealed class FairCommandQueue(MemberOptions options)
     /// <summary>The queue of the latest command. Commands arrive in bursts, so this saves most lookups.</summary>
     private SourceQueue? _latestQueue;
 
-    /// <summary>The latest start of any command that has been dequeued.</summary>
+    /// <summary>
+    /// The current time of the virtual clock. It is the highest start time of all commands that have been dequeued.
+    /// </summary>
     private long _virtualTime;
 
     /// <summary>The number of waiting commands.</summary>
@@ -43,7 +47,8 @@ internal sealed class FairCommandQueue(MemberOptions options)
     {
         var queue = GetQueue(CommandSource.Of(input, state));
 
-        // The limits ignore the size of this command. Otherwise, later and smaller commands could overtake a batch.
+        // Check only what is already pending, without adding the size of this command. Otherwise, a large batch could
+        // be rejected while a smaller command that was sent after it is accepted, which would change their order.
         var pendingCount = queue.WaitingRequestCount + queue.InFlightRequestCount;
         if (pendingCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
         {
@@ -73,7 +78,10 @@ internal sealed class FairCommandQueue(MemberOptions options)
         return input;
     }
 
-    /// <summary>Limits the queues that are kept. Call it only while no command is pending.</summary>
+    /// <summary>
+    /// Discards the empty queues if there are too many. Call it only while no command is pending, because a queue also
+    /// counts its source's commands that are in the log but not applied yet.
+    /// </summary>
     public void TrimIdleQueues()
     {
         if (_queuesBySource.Count > MaxIdleQueues)

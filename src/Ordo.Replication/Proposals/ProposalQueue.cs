@@ -7,9 +7,10 @@ namespace Ordo.Replication;
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
 /// <para>
-/// Commands wait in a <see cref="FairCommandQueue"/>. They leave it only while the estimated work of this member's
-/// commands in the log that are not applied yet fits in a window. A flood therefore waits here, where other users can
-/// overtake it, and not in the log, where they cannot.
+/// Commands first wait in a <see cref="FairCommandQueue"/>. The member sends only a limited amount of work to the log
+/// at a time, which is called the window. A command leaves the queue when it fits in the window, and frees its part of
+/// the window when it is applied. If one user floods the member, the excess therefore waits in the queue, where other
+/// users can overtake it. In the log, they could not.
 /// </para>
 /// <para>
 /// The member numbers its commands consecutively. It assigns the number when it first sends the command to the log. If
@@ -149,9 +150,13 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// If the sent commands are overdue, returns an empty batch to send instead of repeating them. It arrives after
-    /// them, and the leader rejects it only if any are missing. A slow link is thus not filled with copies.
+    /// Returns an empty batch that asks the leader whether commands were lost, or null if no sent command is overdue.
     /// </summary>
+    /// <remarks>
+    /// Overdue commands may only be delayed, and sending them again would fill a slow link with copies. The empty batch
+    /// has the next command number, and arrives after all earlier messages. If any command is missing, the leader sees
+    /// the gap and rejects the batch. Only that rejection causes a resend.
+    /// </remarks>
     public ForwardedCommands? TakeLossProbe()
     {
         if (!_isOverdue)
@@ -228,7 +233,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
         else if (rejection.Attempt == _attempt)
         {
-            // The leader rejects every message that follows a gap. Only the first of these rejections causes a resend.
+            // After one lost message, the leader rejects each later message of the same attempt. Resending starts a new
+            // attempt, so the remaining rejections no longer match and cause no further resends.
             ResendFrom(Math.Max(rejection.ExpectedCommandNumber, FirstPendingCommandNumber));
         }
     }
@@ -271,7 +277,9 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                 continue;
             }
 
-            // A client concludes from ResponseDiscarded that this attempt was not executed, which may be false here.
+            // The stored result can be ResponseDiscarded, for example if the register has since been trimmed. Do not
+            // pass that on. It tells a client that this attempt was not executed, but the snapshot includes the
+            // command, so it may have been.
             var stored = FindStoredResult(covered.Input, state, effects);
             if (stored is { Status: not CommandStatus.ResponseDiscarded } result)
             {
@@ -335,8 +343,9 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// Returns how much of the window a queue's first command needs. No command needs more than three quarters. Even
-    /// the largest command thus fits, and small commands need not wait for it to finish before they are proposed.
+    /// Returns how much of the window a queue's first command occupies. This is its estimated work, but at most three
+    /// quarters of the window. Without that cap, a command that is larger than the window could never be sent. The
+    /// remaining quarter lets small commands proceed while a large one is in flight.
     /// </summary>
     private static long GetWindowShare(SourceQueue queue, long window) =>
         Math.Min(queue.FirstWork, window - (window / 4));
@@ -369,7 +378,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private SourceQueue? FindNextThatFits(long window) =>
         _unnumberedCommands.Next is { } next && _workInFlight + GetWindowShare(next, window) <= window ? next : null;
 
-    /// <summary>Moves the next command into the window, unless it may not use the log.</summary>
+    /// <summary>
+    /// Assigns a number to the next command and encodes it. Fails the command instead if the log is nearly full and the
+    /// command's source has used up its share.
+    /// </summary>
     private void NumberNextCommand(SourceQueue queue, long work, long unixMs, IStateView state, MemberEffects effects)
     {
         var input = _unnumberedCommands.Dequeue(state);

@@ -78,7 +78,10 @@ internal sealed class RequestAdmission(
         reads.FailAll(reason, step.Effects);
     }
 
-    /// <summary>Finds a request that its session is certain to reject, which can stay out of the log.</summary>
+    /// <summary>
+    /// Returns the status with which the request's session is certain to reject it, or <c>None</c>. For example, the
+    /// request may be too far ahead of the session's oldest pending one. Such a request needs no log entry.
+    /// </summary>
     /// <remarks>
     /// Requests of authenticated users skip this check, because the result could reveal the progress of another user's
     /// session.
@@ -91,7 +94,8 @@ internal sealed class RequestAdmission(
     /// <summary>Returns why a command must stay out of the log while disk space is low, or null.</summary>
     private Failure? CheckDiskSpace(SubmitCommandInput submit)
     {
-        // The retry of a command that has taken effect must still get its result. It adds nothing to the state.
+        // Make an exception for the retry of a command that has already taken effect. A rejection would wrongly tell
+        // the client that the command had no effect. The retry only returns the stored result, so it adds no data.
         if (
             disk.VoterWithLowSpace.IsNone
             || !submit.Command.AddsBulkData
@@ -122,7 +126,8 @@ internal sealed class RequestAdmission(
             ?? SubmitOwnCommand(new RaiseFeatureLevelCommand(level), NullCallback.Instance);
         if (failure is null)
         {
-            // No later command of this member overtakes this one, so they can already rely on the new level.
+            // The new level is not committed yet. However, this member's later commands are applied after the command
+            // that raises it, so they need not wait for it or propose it again.
             _proposedFeatureLevel = level;
         }
 

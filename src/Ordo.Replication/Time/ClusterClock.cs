@@ -26,7 +26,10 @@ internal sealed class ClusterClock
     /// </summary>
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Members report twice a second, so this tolerates one lost report.</summary>
+    /// <summary>
+    /// How long a report of the cluster time counts as current. Members report twice a second, so this tolerates one
+    /// lost report.
+    /// </summary>
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromMilliseconds(1200);
 
     private const long CheckpointIntervalMs = 1000;
@@ -67,8 +70,9 @@ internal sealed class ClusterClock
 
     /// <summary>Returns whether the leader may stamp commands with <see cref="QuorumTimeMs"/>.</summary>
     /// <remarks>
-    /// After a pause, the time is outdated until a quorum has reported again, and then jumps forward. A lock's
-    /// reservation that began with the outdated time would end too early.
+    /// The time advances only when reports arrive. If they stop for a while, for example because this process was
+    /// paused, the time is too early, and it jumps forward with the next reports. Commands must not get the early time.
+    /// For example, a lock that is reserved for 10 seconds just before a jump of 8 seconds would be free after only 2.
     /// </remarks>
     public bool IsQuorumTimeCurrent(Instant now) =>
         QuorumTimeMs > 0 && (_isOnlyVoter || now < _quorumReportedAt + MaxReportAge);

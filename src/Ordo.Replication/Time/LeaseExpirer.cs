@@ -36,8 +36,9 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     private Instant _probeStartedAt = Instant.DistantPast;
 
     /// <summary>
-    /// The earliest deadline as of the last successful probe. A timer that has started since then cannot be due before
-    /// the next probe, because every TTL is longer than <see cref="ProbeInterval"/>.
+    /// The earliest time at which a lease expires, as of the last successful probe. It need not be updated when a timer
+    /// starts. Every TTL is longer than <see cref="ProbeInterval"/>, so the next probe runs before the new timer is
+    /// due.
     /// </summary>
     private Instant _firstDeadline = Instant.DistantPast;
 
@@ -57,7 +58,8 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     {
         var leases = state.Leases;
 
-        // A probe is handled here and not in its callback, because only a step knows the time and may propose commands.
+        // A probe has succeeded if it is among the reads that are ready to run. Remove it from that list and handle it
+        // here. Its callback would run after the step, where it could neither get the time nor propose commands.
         var hasProbeSucceeded = _isProbePending && effects.ReadsToRun.Remove(this);
         _isProbePending &= !hasProbeSucceeded;
         NextStepAt = Instant.DistantFuture;
@@ -130,7 +132,10 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
         }
     }
 
-    /// <remarks>A timer stays due until its lease changes, so an expiry that fails is proposed again.</remarks>
+    /// <remarks>
+    /// Proposing an expiry does not stop the lease's timer. The timer stops only when the lease ends or is renewed, so
+    /// an expiry that fails is proposed again after a later probe.
+    /// </remarks>
     private void ProposeDueExpiries(Instant now, OwnerTimers owner, OrdoState state)
     {
         if (owner.PendingExpiryCount > 0)

@@ -36,7 +36,10 @@ internal sealed class LogReleaser(
         Release(canRetain);
     }
 
-    /// <summary>Releases all older entries, because they do not lead up to the installed snapshot.</summary>
+    /// <summary>
+    /// Releases all entries before a snapshot that came from a peer. There can be a gap between those entries and the
+    /// snapshot, so no other peer could catch up with them.
+    /// </summary>
     public void OnPeerSnapshotInstalled()
     {
         _retention.OnSnapshotSaved(applied.Index);
@@ -69,7 +72,8 @@ internal sealed class LogReleaser(
             Math.Min(options.MaxRetainedLogBytes, logSpace.MaxRetainedBytes)
         );
 
-        // The log must never take the space of the next snapshot, without which nothing could be freed.
+        // Retain entries for peers only while the next snapshot still fits on the disk. Newer entries can be deleted
+        // only after a snapshot, so a disk without space for one would stay full.
         var hasSpace = disk.HasFreeSpace && disk.Space.Fits(applied.State.WorkingStateBytes + options.DiskMarginBytes);
         if (_retention.Release(storedIndex, canRetain && hasSpace ? limitBytes : 0))
         {
@@ -79,7 +83,8 @@ internal sealed class LogReleaser(
     }
 
     /// <summary>
-    /// Releases no further entry, but makes the log delete the spare files that it can no longer afford.
+    /// Makes the log delete the spare segment files that now take too much of the free space. The log checks its spares
+    /// whenever it releases entries, so this method repeats the last release, which removes no entry.
     /// </summary>
     private void DeleteSurplusFiles() => step.Effects.LogToRelease = _retention.StartIndex;
 
@@ -87,8 +92,8 @@ internal sealed class LogReleaser(
     {
         if (!cluster.CurrentAndFutureVoters.Contains(peer))
         {
-            // A learner must not bring the disk or a log of limited size close to the point at which writes are
-            // rejected.
+            // The peer is a learner, which no commit depends on. Retain entries for it only while space is ample, so
+            // that a slow learner never causes writes to be rejected.
             return !logSpace.IsHalfFull && disk.Space.Level == DiskSpaceLevel.Ample;
         }
 
@@ -102,7 +107,8 @@ internal sealed class LogReleaser(
             return false; // After a large deletion, a snapshot may fit on its disk although the log does not.
         }
 
-        // Bulk data is rejected while disk space is low, so a voter that is not stuck will catch up soon.
+        // If this member's disk space is low, stop retaining entries for a stuck voter. Keep them for any other voter.
+        // The cluster rejects bulk data while space is low, so the log grows slowly and that voter will soon catch up.
         return !disk.IsLow || !isStuck;
     }
 }

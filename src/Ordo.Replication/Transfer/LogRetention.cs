@@ -9,10 +9,14 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class LogRetention(LogIndex snapshotIndex)
 {
-    /// <summary>How long a silent peer still counts. This is enough for a restart.</summary>
+    /// <summary>
+    /// How long entries are still retained for a peer that has stopped sending its status. This is long enough for the
+    /// peer to restart.
+    /// </summary>
     public static readonly TimeSpan PeerTimeout = TimeSpan.FromMinutes(1);
 
-    // The snapshots after the start of the log, each with about the size of the entries since its predecessor.
+    // The snapshots whose entries are not all released yet, oldest first. Each has the approximate size of the entries
+    // between the previous snapshot and itself.
     private readonly Queue<(LogIndex Index, long Bytes)> _snapshots = new();
     private long _bytesSinceSnapshot;
 
@@ -26,9 +30,10 @@ internal sealed class LogRetention(LogIndex snapshotIndex)
 
     /// <summary>Returns how many bytes are worth retaining for a state, whose size includes its history.</summary>
     /// <remarks>
-    /// When a transfer starts, the log after its snapshot can already be as large as the state. On a link that is twice
-    /// as fast as the writes, the log grows by as much again until the receiver has both. A peer that is even further
-    /// behind is served better by a new snapshot.
+    /// The limit is twice the size of the state, which is enough for a peer to catch up from a snapshot. For example,
+    /// take a state of 1 GB. When the transfer starts, the log after the snapshot can already hold 1 GB. While the peer
+    /// receives these 2 GB, another 1 GB is written, if the link is twice as fast as the writes. The sender then holds
+    /// 2 GB of log. A peer that is even further behind catches up faster with a new snapshot.
     /// </remarks>
     public static long GetLimit(long stateBytes, long snapshotIntervalBytes) =>
         2 * (stateBytes + snapshotIntervalBytes);

@@ -11,7 +11,10 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class SnapshotFetcher(MemberOptions options)
 {
-    /// <summary>Another sender has other files, so changing it restarts the transfer.</summary>
+    /// <summary>
+    /// How many requests in a row may fail before the fetcher tries the next peer. It does not switch at the first
+    /// failure, because another peer has different files, and the transfer would start from the beginning.
+    /// </summary>
     private const int MaxFailuresPerSender = 4;
 
     private const int MinChunkBytes = 64 * 1024;
@@ -123,9 +126,13 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     }
 
     /// <summary>
-    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The shortest
-    /// call shows how much of the time is only due to distance.
+    /// Adapts the size of the chunks to the speed of the link. On a slow link, heartbeats would wait behind a large
+    /// chunk in a router's queue, which could cause an election.
     /// </summary>
+    /// <remarks>
+    /// The fastest call so far approximates the round-trip time. Any time beyond that was spent transmitting the chunk.
+    /// A link that is distant but fast therefore still gets large chunks.
+    /// </remarks>
     private void AdjustChunkSize(TimeSpan callTime)
     {
         if (callTime < _shortestCallTime)

@@ -4,7 +4,10 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>The snapshots with which a member can catch up. Each bound applies to the snapshot's last entry.</summary>
+/// <summary>
+/// Describes which snapshots would let a member catch up. The last entry of such a snapshot has an index from
+/// <c>MinIndex</c> to <c>MaxIndex</c>, and a term of at least <c>MinTerm</c>.
+/// </summary>
 public readonly record struct SnapshotRange(LogIndex MinIndex, LogIndex MaxIndex, Term MinTerm)
 {
     public bool Contains(SnapshotManifest snapshot) =>

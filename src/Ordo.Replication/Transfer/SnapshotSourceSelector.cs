@@ -8,8 +8,8 @@ internal sealed class SnapshotSourceSelector(StepContext step, ClusterTracker cl
     private readonly Instant _startedAt = step.Now;
 
     /// <remarks>
-    /// The leader is preferred, because its log certainly continues its snapshot. If there is no leader, or its own
-    /// history is damaged, the other peers are asked in turn.
+    /// The leader is preferred, because it certainly has the log entries that follow its snapshot. If there is no
+    /// leader, or the leader's own history is damaged, the other peers are asked in turn.
     /// </remarks>
     public List<MemberId> Choose(MemberId leader)
     {
@@ -18,8 +18,9 @@ internal sealed class SnapshotSourceSelector(StepContext step, ClusterTracker cl
     }
 
     /// <remarks>
-    /// Just after a start, every peer counts. The choice then does not depend on whose status arrives first, so a
-    /// restarted member returns to the peer whose snapshot it has partly received.
+    /// Just after a start, all configured peers count as running, even before their status has arrived. Otherwise, the
+    /// member would choose whichever peer reports first. With a fixed order, a member that restarts during a transfer
+    /// returns to the same peer, and can keep the part of the snapshot that it already has.
     /// </remarks>
     private IEnumerable<MemberId> GetRunningPeers() =>
         step.Now - _startedAt < PeerStatusTable.SilenceTimeout

@@ -198,7 +198,9 @@ public static class ClusterConfigurationCodec
     }
 
     /// <summary>
-    /// A member saves a newer configuration from a handshake. It could not start again with one that Raft rejects.
+    /// Returns whether the member numbers are unique and at least one member is a voter. This must be checked while
+    /// decoding, because a member saves a newer configuration from a peer's handshake to its disk. If Raft rejected
+    /// that configuration, the member could never start again.
     /// </summary>
     private static bool HasValidMembers(ClusterConfiguration configuration)
     {

@@ -4,8 +4,9 @@ using Ordo.Raft;
 namespace Ordo.Replication.Wire;
 
 /// <summary>
-/// Stands for a message that is still arriving, and shows that its sender is alive. It is never sent. The receiver
-/// creates it with <see cref="PeerFrameCodec.PeekPartialMessage"/>.
+/// A placeholder for a large message that is still arriving. On a slow link, heartbeats wait behind such a message, so
+/// the placeholder shows the receiver that the sender is alive. It is never sent. The receiver creates it with
+/// <see cref="PeerFrameCodec.PeekPartialMessage"/>.
 /// </summary>
 public abstract record PartialMessage : PeerMessage
 {

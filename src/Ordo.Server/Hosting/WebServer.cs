@@ -30,7 +30,7 @@ internal sealed class WebServer(
     OrdoMemberOptions options,
     IPAddress address,
     ConnectionLimits limits,
-    RecentMetrics history,
+    RecentMetrics recent,
     ILogger log
 ) : IAsyncDisposable
 {
@@ -114,9 +114,9 @@ internal sealed class WebServer(
         ConfigurePipeline(app, host, options);
         app.Services.GetRequiredService<FlowController>().RegisterMetrics(host.Metrics.Meter);
         app.Services.GetRequiredService<JwtVerifier>().RegisterMetrics(host.Metrics.Meter);
-        var history = new RecentMetrics(host.Metrics, options.Clock);
-        history.MapEndpoint(app);
-        return new WebServer(app, host, options, address, portLimits, history, loggerFactory.CreateLogger<WebServer>());
+        var recent = new RecentMetrics(host.Metrics, options.Clock);
+        recent.MapEndpoint(app);
+        return new WebServer(app, host, options, address, portLimits, recent, loggerFactory.CreateLogger<WebServer>());
     }
 
     /// <summary>Opens the ports. Call this method before starting the member.</summary>
@@ -155,7 +155,7 @@ internal sealed class WebServer(
             Task.Run(async () => await webApp.DisposeAsync()),
             Task.Delay(ShutdownTimeout, options.Clock)
         );
-        history.Dispose();
+        recent.Dispose();
         limits.Dispose();
     }
 

@@ -13,7 +13,10 @@ internal sealed class CleanupSubmitter(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Retries an idempotent command through outages. A stopping member makes only one attempt.</summary>
+    /// <summary>
+    /// Submits a command, and retries until it is applied, however long an outage lasts. The command must be safe to
+    /// apply twice. If the member is stopping, a failed attempt is not repeated.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The member stopped before the command was applied.</exception>
     public async Task SubmitUntilAppliedAsync(Command command)
     {

@@ -14,7 +14,9 @@ internal static class CommandAuthorization
             return null;
         }
 
-        // This member may have missed a grant, or the creation of the resource. A linearizable read waits for both.
+        // This member's state may be outdated. The user may just have been granted the permission. Or the resource may
+        // just have been created, in which case the command needs no extra permission. A linearizable read brings the
+        // state up to date, so check again after it.
         var onlyConfirms = await call.ReadAsync<bool>(
             command.RequiredPermission,
             command.TargetName,

@@ -18,7 +18,10 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     public Func<Command, SessionRequest?, OperationCall, ValueTask<OperationError?>> Authorize { get; init; } =
         static (command, _, call) => call.CheckExtraPermissionAsync(command);
 
-    /// <summary>Checks a part of the request that the command does not record, in a linearizable read.</summary>
+    /// <summary>
+    /// Checks the request against the state, in a linearizable read before the command is submitted. Use it for a check
+    /// that the state machine cannot make, because the command does not carry that part of the request.
+    /// </summary>
     /// <remarks>The state can change between this check and the command.</remarks>
     public Func<TRequest, IStateView, OperationError?>? CheckState { get; init; }
 

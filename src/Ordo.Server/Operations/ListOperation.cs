@@ -19,7 +19,10 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
     where TItem : class
     where TReply : class, IMessage
 {
-    /// <summary>Examining this many names takes a fraction of a millisecond.</summary>
+    /// <summary>
+    /// The most names that one read examines. This many take a fraction of a millisecond, so a read does not hold up
+    /// the event loop.
+    /// </summary>
     private const int MaxRowsPerRead = 500;
 
     /// <summary>Lazily enumerates the rows whose names sort after a text, in ordinal order.</summary>
@@ -61,7 +64,8 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
             items.AddRange(part.Value.Items);
             after = part.Value.NextAfter;
 
-            // This member's state only moves forward, so no later part is older than the first.
+            // Only the first part needs the requested read level. This member's state only moves forward, so a local
+            // read of a later part is at least as new as the first.
             level = ReadLevel.Local;
         } while (after.Length > 0 && items.Count < size && !call.Cancellation.IsCancellationRequested);
 
@@ -104,7 +108,8 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
 
             lastName = GetName(row);
 
-            // A readable prefix can cover the reserved names without granting them.
+            // Reserved names, such as that of the audit log, need their own permission check. A short prefix, such as
+            // the empty one, matches them but does not grant access to them.
             var isSelected =
                 lastName.Contains(search, StringComparison.OrdinalIgnoreCase)
                 && (
@@ -121,7 +126,10 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
         return new(items, NextAfter: "");
     }
 
-    /// <summary>Takes the permissions from the state that is listed, so that they are as new as the names.</summary>
+    /// <summary>
+    /// Returns the prefixes that the caller may read. They come from the same state as the listed names, so a user
+    /// cannot see a name that was created after the user's permission was revoked.
+    /// </summary>
     private static IReadOnlyList<string> GetReadablePrefixes(Caller caller, IStateView state)
     {
         var users = state.AccessControl.Users;

@@ -47,8 +47,9 @@ internal abstract class Operation(Type requestType)
         || (RequestFieldsByName.ContainsKey("read_level") && Permission is Permission.None or Permission.Read);
 
     /// <summary>
-    /// Whether calls are accepted even if the caller's other calls have used up its share. That is for operations that
-    /// keep leases alive, end the waits of other calls, or manage the cluster.
+    /// Whether calls are accepted even if the caller's other calls have used up its share of the member's capacity. Set
+    /// this for operations that must work under overload. These keep leases alive, end the waits of other calls, or
+    /// manage the cluster.
     /// </summary>
     public bool HasPriority { get; init; }
 
@@ -59,10 +60,16 @@ internal abstract class Operation(Type requestType)
         init;
     }
 
-    /// <summary>Whether a success is logged. That is for administration that leaves no audit record.</summary>
+    /// <summary>
+    /// Whether a successful call is written to the security log. Set this for administrative operations that leave no
+    /// record in the audit log.
+    /// </summary>
     public bool LogsSuccess { get; init; }
 
-    /// <remarks>Protobuf's own lookup by name allocates a string each time.</remarks>
+    /// <summary>
+    /// The fields of the request by name. They are cached here, because protobuf's own lookup by name allocates a
+    /// string each time.
+    /// </summary>
     protected Dictionary<string, FieldDescriptor> RequestFieldsByName =>
         field ??= Rpc.InputType.Fields.InDeclarationOrder().ToDictionary(item => item.Name);
 

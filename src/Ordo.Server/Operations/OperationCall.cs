@@ -20,7 +20,9 @@ namespace Ordo.Server.Operations;
 /// <param name="Stopping">Canceled just before the member stops, which ends all streams.</param>
 internal sealed record OperationHost(MemberHost Member, TimeSpan RequestTimeout, CancellationToken Stopping)
 {
-    /// <summary>The calls that are downloading a backup, by user ID. Those of cluster admins are not listed.</summary>
+    /// <summary>
+    /// The calls that are downloading a backup, by user ID. The calls of cluster admins are not listed.
+    /// </summary>
     public ConcurrentDictionary<ulong, OperationCall> RunningBackups { get; } = new();
 
     /// <summary>Returns when the certificate of the API port expires, or null without TLS.</summary>
@@ -202,7 +204,10 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
     public long GetReplyBytes(object reply) => CallMemory.CopiesPerMessage * MeasureReply((IMessage)reply);
 
     /// <summary>Reserves memory for a reply. Returns false if the caller has used up its share.</summary>
-    /// <remarks>It also rejects a large reply to an abandoned call, which saves encoding it.</remarks>
+    /// <remarks>
+    /// This method also returns false for a large reply if the client has canceled the call. Nobody would read that
+    /// reply, so encoding it would be wasted work.
+    /// </remarks>
     public bool TryHoldReply(object reply) => Memory is null || TryHoldReplyBytes(GetReplyBytes(reply));
 
     /// <summary>Does the same as <see cref="TryHoldReply"/> for a reply that has not been built yet.</summary>

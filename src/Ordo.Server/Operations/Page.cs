@@ -15,7 +15,10 @@ internal static class Page
     /// <param name="limit">A validated limit. Protobuf returns 0 if the field is absent.</param>
     public static int GetSize(uint limit) => limit == 0 ? MaxSize : RequestFields.ToInt32(limit);
 
-    /// <param name="endsEarly">Receives the number of items so far. It must return false for 0.</param>
+    /// <param name="endsEarly">
+    /// Receives the number of items so far, and returns true to end the page before it is full. It must return false
+    /// for 0, because the next page starts after the last item of this one.
+    /// </param>
     public static Page<T> Take<T>(
         IEnumerable<T> items,
         uint limit,

@@ -12,7 +12,11 @@ internal static class ProtobufTime
     public static long ToMs(this Duration duration) =>
         Combine(duration.Seconds, (long)Math.Ceiling((double)duration.Nanos / NanosPerMs));
 
-    /// <summary>Rounds down like the time of a message, so that a read since a time misses no message.</summary>
+    /// <summary>
+    /// Converts a time to Unix milliseconds, rounding down. The times of messages are rounded down too. If this method
+    /// rounded up, a read of the messages since 10.5 ms would miss one that was published at 10.7 ms and stored as 10
+    /// ms.
+    /// </summary>
     public static long ToUnixMs(this Timestamp time) => Combine(time.Seconds, time.Nanos / NanosPerMs);
 
     public static Duration ToDuration(long ms) => new() { Seconds = ms / 1000, Nanos = (int)(ms % 1000) * NanosPerMs };

@@ -9,10 +9,16 @@ namespace Ordo.Server.Operations;
 /// <summary>Interprets fields that several requests have. A validation returns an error message, or null.</summary>
 internal static class RequestFields
 {
-    /// <summary>How long a watch waits for a change by default. Proxies commonly allow a minute of silence.</summary>
+    /// <summary>
+    /// How long a watch waits for a change by default. It is well below one minute, after which many proxies close a
+    /// silent connection.
+    /// </summary>
     public const long DefaultWatchMs = 30_000;
 
-    /// <summary>Converts a number. An oversized value stays large instead of becoming negative.</summary>
+    /// <summary>
+    /// Converts an unsigned field. A value that is too large becomes the largest <c>int</c>. A plain cast would make it
+    /// negative, and validation would then report a value that makes no sense to the client.
+    /// </summary>
     public static int ToInt32(uint number) => int.CreateSaturating(number);
 
     public static Command WithFence(this Command command, Fence? fence) =>

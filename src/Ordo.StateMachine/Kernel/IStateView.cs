@@ -26,10 +26,16 @@ public interface IStateView
     /// <summary>The <see cref="FeatureLevel"/> that the cluster has enabled.</summary>
     int ClusterFeatureLevel { get; }
 
-    /// <summary>The size of the history. An expired key counts for up to an eighth of its retention.</summary>
+    /// <summary>
+    /// How many items the history holds. Expired keys are subtracted in groups, so a key can still be counted after it
+    /// has expired, for up to an eighth of its retention time.
+    /// </summary>
     HistoryCounts HistoryCounts { get; }
 
-    /// <summary>The cluster time from which a command would free expired keys, or null if no key expires.</summary>
+    /// <summary>
+    /// The cluster time at which the next group of expired keys can be removed, or null if no key expires. The first
+    /// command at or after that time removes them.
+    /// </summary>
     long? NextKeyExpiryAtMs { get; }
 
     IAccessView AccessControl { get; }

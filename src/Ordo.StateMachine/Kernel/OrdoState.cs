@@ -76,10 +76,16 @@ public sealed class OrdoState : IStateView
     /// <inheritdoc/>
     public long? NextKeyExpiryAtMs => _history.NextExpiryAtMs;
 
-    /// <summary>Where the register entries, keys and messages are. A <see cref="StateSnapshot"/> omits them.</summary>
+    /// <summary>
+    /// The history, which holds the register entries, idempotency keys and messages. Most of it is on disk, and a
+    /// <see cref="StateSnapshot"/> does not include it.
+    /// </summary>
     public HistoryLayers History => _history.Layers;
 
-    /// <summary>The part of the used memory budget that a <see cref="StateSnapshot"/> contains.</summary>
+    /// <summary>
+    /// The estimated size of the working state, which is the part of the state that a <see cref="StateSnapshot"/>
+    /// contains. It is the used memory budget without the memory that the history's store needs to index its keys.
+    /// </summary>
     public long WorkingStateBytes =>
         Quotas.Memory.UsedBytes
         - ((HistoryCounts.PermanentKeys + HistoryCounts.ExpiringKeys) * UsageBucket.IndexBytesPerKey);
@@ -297,8 +303,9 @@ public sealed class OrdoState : IStateView
     /// finds any that are missing or changed, such as the key of a register entry.
     /// </summary>
     /// <remarks>
-    /// Expiring keys are counted in buckets by their time of expiry, and a bucket with expired keys cannot be compared.
-    /// The longest bucket spans 75 hours, so a missing key that expires sooner may go unnoticed.
+    /// The working state has one count and one hash for each group of keys that expire at about the same time. Once
+    /// some keys of a group have expired, the store may have removed them, so that group cannot be checked. A group
+    /// spans at most 75 hours. A missing key can therefore go unnoticed if it would expire within that time.
     /// </remarks>
     /// <param name="onProgress">Receives the number of items that have been read, after each item.</param>
     /// <exception cref="HistoryReadException">The history is damaged or incomplete.</exception>

@@ -243,7 +243,10 @@ public sealed partial class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>Deletes the spare files that take too much of the free space. One always remains.</summary>
+    /// <summary>
+    /// Deletes spare segment files until they take only a small part of the free disk space. The last spare is never
+    /// deleted, so that the log can still start its next segment.
+    /// </summary>
     public void DeleteSurplusSpares() => _spareSegments.DeleteSurplusSpares();
 
     /// <summary>Closes the files without flushing. An unflushed record may be lost.</summary>
@@ -334,8 +337,7 @@ public sealed partial class WriteAheadLog : IDisposable
 }
 
 /// <summary>
-/// Identifies a written record by its record number, its segment number and its range of bytes in that segment. The
-/// segment number is also called the segmentNumber.
+/// Identifies a written record by its record number, its segment number and its range of bytes in that segment.
 /// </summary>
 public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentNumber, int Offset, int EndOffset);
 

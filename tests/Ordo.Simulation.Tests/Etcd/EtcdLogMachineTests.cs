@@ -44,19 +44,19 @@ public sealed class EtcdLogMachineTests
     [Fact]
     public void Damaged_member_covers_the_log_again_only_after_its_repair()
     {
-        var sequencer = CreateSequencer();
-        sequencer.AppendBatches([ForwardCommandsAndBuildEtcdBatch(sequencer, "invoices", commands: 1)], Now);
-        sequencer.HandleRequest(new EtcdRequest.RecordSnapshot(new LogIndex(1)));
+        var machine = CreateSequencer();
+        machine.AppendBatches([ForwardCommandsAndBuildEtcdBatch(machine, "invoices", commands: 1)], Now);
+        machine.HandleRequest(new EtcdRequest.RecordSnapshot(new LogIndex(1)));
 
-        sequencer.HandleRequest(new EtcdRequest.WithdrawSnapshot());
-        Assert.Equal(0, sequencer.GetCoveredRevision(logStartRevision: 10));
+        machine.HandleRequest(new EtcdRequest.WithdrawSnapshot());
+        Assert.Equal(0, machine.GetCoveredRevision(logStartRevision: 10));
 
-        sequencer.HandleRequest(new EtcdRequest.ResumeAfterSnapshot(new LogIndex(9), new Term((20 << 16) + 1)));
-        Assert.Equal(10, sequencer.LastBatchRevision);
+        machine.HandleRequest(new EtcdRequest.ResumeAfterSnapshot(new LogIndex(9), new Term((20 << 16) + 1)));
+        Assert.Equal(10, machine.LastBatchRevision);
 
-        sequencer.OnLogStartRead(15);
-        Assert.False(sequencer.NeedsSnapshot);
-        Assert.Equal(20, sequencer.GetCoveredRevision(logStartRevision: 15));
+        machine.OnLogStartRead(15);
+        Assert.False(machine.NeedsSnapshot);
+        Assert.Equal(20, machine.GetCoveredRevision(logStartRevision: 15));
     }
 
     [Fact]
@@ -87,14 +87,14 @@ public sealed class EtcdLogMachineTests
     [Fact]
     public void Rejects_a_batch_whose_value_was_modified()
     {
-        var sequencer = CreateSequencer();
-        var changed = ForwardCommandsAndBuildEtcdBatch(sequencer, "invoices", commands: 1) with
+        var machine = CreateSequencer();
+        var changed = ForwardCommandsAndBuildEtcdBatch(machine, "invoices", commands: 1) with
         {
             Value = ForwardCommandsAndBuildEtcdBatch(CreateSequencer(), "orders", commands: 1).Value,
         };
         Assert.Contains(
             "was not written by this version of Ordo",
-            Assert.Throws<MemberInvariantException>(() => sequencer.AppendBatches([changed], Now)).Message,
+            Assert.Throws<MemberInvariantException>(() => machine.AppendBatches([changed], Now)).Message,
             StringComparison.Ordinal
         );
     }
@@ -102,11 +102,11 @@ public sealed class EtcdLogMachineTests
     [Fact]
     public void Reports_a_member_as_lagging_until_it_acknowledges_the_backlog()
     {
-        var sequencer = CreateSequencer(DefaultIncarnation + 1);
+        var machine = CreateSequencer(DefaultIncarnation + 1);
         for (var revision = 10; revision < 13; revision++)
         {
-            Assert.False(sequencer.IsMemberLagging);
-            sequencer.AppendBatches(
+            Assert.False(machine.IsMemberLagging);
+            machine.AppendBatches(
                 [
                     ForwardCommandsAndBuildEtcdBatch(CreateSequencer(), "invoices", commands: 30_000) with
                     {
@@ -117,10 +117,10 @@ public sealed class EtcdLogMachineTests
             );
         }
 
-        Assert.True(sequencer.IsMemberLagging);
+        Assert.True(machine.IsMemberLagging);
         var firstBatch = (EtcdInput.EntriesCommitted)sequencer.InputsForMember[0];
-        sequencer.HandleRequest(new EtcdRequest.AcknowledgeEntries(firstBatch.Entries[^1].Index));
-        Assert.False(sequencer.IsMemberLagging);
+        machine.HandleRequest(new EtcdRequest.AcknowledgeEntries(firstBatch.Entries[^1].Index));
+        Assert.False(machine.IsMemberLagging);
     }
 
     [Fact]
@@ -132,33 +132,33 @@ public sealed class EtcdLogMachineTests
         var proposer = CreateSequencer();
         proposer.HandleRequest(new EtcdRequest.Propose(FirstCommandNumber: 1, [writer.WrittenMemory]));
         var (name, value) = proposer.DequeueBatchToPut(Now)!.Value;
-        var sequencer = CreateSequencer(DefaultIncarnation + 1);
+        var machine = CreateSequencer(DefaultIncarnation + 1);
 
         for (var revision = 10; revision < 30; revision++)
         {
-            sequencer.AppendBatches([new EtcdKeyValue(name, revision, revision, value)], Now);
+            machine.AppendBatches([new EtcdKeyValue(name, revision, revision, value)], Now);
         }
 
-        Assert.True(sequencer.IsMemberLagging);
-        sequencer.HandleRequest(new EtcdRequest.AcknowledgeEntries(new LogIndex(10)));
-        Assert.False(sequencer.IsMemberLagging);
+        Assert.True(machine.IsMemberLagging);
+        machine.HandleRequest(new EtcdRequest.AcknowledgeEntries(new LogIndex(10)));
+        Assert.False(machine.IsMemberLagging);
     }
 
     [Fact]
     public void Waits_for_as_many_requests_as_the_previous_put_contained()
     {
-        var sequencer = CreateSequencer();
+        var machine = CreateSequencer();
         var committedAt = Now + TimeSpan.FromMilliseconds(2);
         Propose(commandNumber: 1, requestCount: 20);
-        var (name, value) = sequencer.DequeueBatchToPut(Now)!.Value;
-        sequencer.OnBatchStored();
-        sequencer.AppendBatches([new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value)], committedAt);
+        var (name, value) = machine.DequeueBatchToPut(Now)!.Value;
+        machine.OnBatchStored();
+        machine.AppendBatches([new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value)], committedAt);
 
         Propose(commandNumber: 2, requestCount: 19);
-        Assert.Null(sequencer.DequeueBatchToPut(committedAt));
+        Assert.Null(machine.DequeueBatchToPut(committedAt));
 
         Propose(commandNumber: 3, requestCount: 1);
-        Assert.NotNull(sequencer.DequeueBatchToPut(committedAt));
+        Assert.NotNull(machine.DequeueBatchToPut(committedAt));
 
         void Propose(ulong commandNumber, int requestCount)
         {
@@ -166,13 +166,13 @@ public sealed class EtcdLogMachineTests
             var origin = new Origin(LocalMemberId, DefaultIncarnation, commandNumber);
             var batch = new BatchCommand([.. Enumerable.Repeat(new BatchItem(new NextIdsCommand("a")), requestCount)]);
             CommandCodec.Encode(writer, origin, timeMs: 0, sessionRequestId: null, batch);
-            sequencer.HandleRequest(new EtcdRequest.Propose(commandNumber, [writer.WrittenMemory]));
+            machine.HandleRequest(new EtcdRequest.Propose(commandNumber, [writer.WrittenMemory]));
         }
     }
 
     private static EtcdLogMachine CreateSequencer(ulong incarnation = DefaultIncarnation)
     {
-        var sequencer = new EtcdLogMachine(
+        var machine = new EtcdLogMachine(
             LocalMemberId,
             new RecoveredState(
                 RaftRecoveredState.Empty,
@@ -181,25 +181,25 @@ public sealed class EtcdLogMachineTests
                 MemberMetadata.Empty
             )
         );
-        sequencer.ClusterClock.RecordObservedClusterTime(1000, Now, Now);
-        return sequencer;
+        machine.ClusterClock.RecordObservedClusterTime(1000, Now, Now);
+        return machine;
     }
 
     /// <summary>
-    /// Passes commands to a new sequencer. Returns the etcd key and value that the sequencer writes for this first
+    /// Passes commands to a new machine. Returns the etcd key and value that the machine writes for this first
     /// batch.
     /// </summary>
     private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
-        EtcdLogMachine sequencer,
+        EtcdLogMachine machine,
         string sequence,
         int commands,
         ulong incarnation = DefaultIncarnation
     )
     {
-        sequencer.HandleRequest(
+        machine.HandleRequest(
             new EtcdRequest.Propose(FirstCommandNumber: 1, [.. Enumerable.Range(1, commands).Select(EncodeCommand)])
         );
-        var (name, value) = sequencer.DequeueBatchToPut(Now)!.Value;
+        var (name, value) = machine.DequeueBatchToPut(Now)!.Value;
         return new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value);
 
         ReadOnlyMemory<byte> EncodeCommand(int number)

@@ -155,31 +155,31 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _memberProcess;
-        private readonly EtcdLogMachine _sequencer;
+        private readonly EtcdLogMachine _machine;
         private long _lastWatchedRevision;
         private LogBackendHealth? _reportedHealth;
 
         public MemberBackendConnection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _memberProcess) = (etcd, process);
-            _sequencer = new EtcdLogMachine(process.MemberIdWithGeneration, recovered);
-            _lastWatchedRevision = _sequencer.LastBatchRevision - 1;
+            _machine = new EtcdLogMachine(process.MemberIdWithGeneration, recovered);
+            _lastWatchedRevision = _machine.LastBatchRevision - 1;
             _etcd.SimulateRequestWithRetries(process, RegisterMember);
         }
 
         public void Execute(MemberEffects effects)
         {
-            effects.BackendRequests.ForEach(_sequencer.HandleRequest);
+            effects.BackendRequests.ForEach(_machine.HandleRequest);
             WriteNextBatch();
-            if (_sequencer.DequeuePendingReadIds() is { Count: > 0 } reads)
+            if (_machine.DequeuePendingReadIds() is { Count: > 0 } reads)
             {
-                var missingRanges = _sequencer.GetMissingLogRanges();
+                var missingRanges = _machine.GetMissingLogRanges();
                 _etcd.SimulateRequestWithRetries(_memberProcess, () =>
                 {
                     var found = _etcd.ReadRanges(missingRanges);
                     return () =>
                     {
-                        _sequencer.ConfirmReads(found, reads);
+                        _machine.ConfirmReads(found, reads);
                         PostInputsToMember();
                     };
                 });
@@ -192,21 +192,21 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         /// </summary>
         private Action RegisterMember()
         {
-            _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _sequencer.LastBatchRevision;
+            _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _machine.LastBatchRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
                     : _memberProcess.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
             if (
-                _sequencer.LastBatchRevision >= _etcd._logStartRevision
-                && !_sequencer.MatchesLastBatch(
-                    _etcd._putHistory.Find(put => put.CreateRevision >= _sequencer.LastBatchRevision)
+                _machine.LastBatchRevision >= _etcd._logStartRevision
+                && !_machine.MatchesLastBatch(
+                    _etcd._putHistory.Find(put => put.CreateRevision >= _machine.LastBatchRevision)
                 )
             )
             {
                 throw new InvariantViolationException(
                     "EtcdLogIntegrity",
-                    $"M{_memberProcess.MemberId} cannot find its last batch at revision {_sequencer.LastBatchRevision}"
+                    $"M{_memberProcess.MemberId} cannot find its last batch at revision {_machine.LastBatchRevision}"
                 );
             }
 
@@ -223,8 +223,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         /// </summary>
         private void PollWatch()
         {
-            _sequencer.OnLogStartRead(_etcd._logStartRevision);
-            if (_sequencer.NeedsSnapshot)
+            _machine.OnLogStartRead(_etcd._logStartRevision);
+            if (_machine.NeedsSnapshot)
             {
                 PostInputsToMember();
                 _memberProcess.ScheduleAction(HealthCheckInterval, PollWatch);
@@ -236,10 +236,10 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                 ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
                 .Take(maxEvents)
                 .ToList();
-            var hadReachedLogEnd = _sequencer.HasReachedLogEnd;
-            _sequencer.AppendBatches(events, _memberProcess.LocalMonotonicNow);
+            var hadReachedLogEnd = _machine.HasReachedLogEnd;
+            _machine.AppendBatches(events, _memberProcess.LocalMonotonicNow);
             CheckLogEnd();
-            _etcd.ProcessCountAtLogEnd += _sequencer.HasReachedLogEnd && !hadReachedLogEnd ? 1 : 0;
+            _etcd.ProcessCountAtLogEnd += _machine.HasReachedLogEnd && !hadReachedLogEnd ? 1 : 0;
             _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
             PostInputsToMember();
             WriteNextBatch();
@@ -256,9 +256,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         private void CheckLogEnd()
         {
             var end = _etcd._logEndRevision;
-            var received = _sequencer.LastBatchRevision;
+            var received = _machine.LastBatchRevision;
             var hasMissedBatch =
-                _sequencer.HasReachedLogEnd
+                _machine.HasReachedLogEnd
                 && _etcd._keyValuesByKey.Values.Any(key => key.CreateRevision > received && key.CreateRevision < end);
             if (received > end || hasMissedBatch)
             {
@@ -271,7 +271,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
         private void WriteNextBatch()
         {
-            if (_sequencer.DequeueBatchToPut(_memberProcess.LocalMonotonicNow) is not var (name, value))
+            if (_machine.DequeueBatchToPut(_memberProcess.LocalMonotonicNow) is not var (name, value))
             {
                 return;
             }
@@ -291,7 +291,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                 _etcd.Put(name, value);
                 return () =>
                 {
-                    _sequencer.OnBatchStored();
+                    _machine.OnBatchStored();
                     WriteNextBatch();
                 };
             });
@@ -324,15 +324,15 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
                 var holdsLease = _etcd._leaseHolderConnection == this;
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
-                _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _sequencer.GetCoveredRevision(
+                _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _machine.GetCoveredRevision(
                     _etcd._logStartRevision
                 );
-                var configuration = _sequencer.Configuration ?? _memberProcess.Identity.Configuration!;
+                var configuration = _machine.Configuration ?? _memberProcess.Identity.Configuration!;
                 var coverage = _etcd.ReadCoverage();
                 _etcd.TrimKeysCoveredBySnapshots(configuration);
                 return () =>
                 {
-                    _sequencer.ClusterClock.RecordObservedClusterTime(
+                    _machine.ClusterClock.RecordObservedClusterTime(
                         clusterTimeMs,
                         requestedAt,
                         _memberProcess.LocalMonotonicNow
@@ -340,11 +340,11 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                     if (
                         holdsLease
                         && _etcd._clusterTimeMs == clusterTimeMs
-                        && _sequencer.ClusterClock.EstimateClusterTimeMs(_memberProcess.LocalMonotonicNow)
+                        && _machine.ClusterClock.EstimateClusterTimeMs(_memberProcess.LocalMonotonicNow)
                             is { } estimateMs
                     )
                     {
-                        _sequencer.ClusterClock.RecordObservedClusterTime(
+                        _machine.ClusterClock.RecordObservedClusterTime(
                             _etcd._clusterTimeMs = estimateMs,
                             _memberProcess.LocalMonotonicNow,
                             _memberProcess.LocalMonotonicNow
@@ -352,7 +352,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                     }
 
                     _memberProcess.PostInput(coverage.FindStateHolders(configuration));
-                    if (_sequencer.ShouldSaveSnapshot(_etcd._logStartRevision))
+                    if (_machine.ShouldSaveSnapshot(_etcd._logStartRevision))
                     {
                         _memberProcess.PostInput(new SnapshotDueInput());
                     }
@@ -364,8 +364,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
         private void PostInputsToMember()
         {
-            _sequencer.InputsForMember.ForEach(_memberProcess.PostInput);
-            _sequencer.InputsForMember.Clear();
+            _machine.InputsForMember.ForEach(_memberProcess.PostInput);
+            _machine.InputsForMember.Clear();
         }
     }
 }

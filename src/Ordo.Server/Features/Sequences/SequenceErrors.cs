@@ -32,26 +32,33 @@ internal static class SequenceErrors
             CommandStatus.SequenceSuspended => Suspended(result.GetPayload<SuspendedSequence>(), name),
             CommandStatus.SequenceMustBeNamed => new(
                 OrdoErrorCode.SequenceSuspended,
-                $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup. "
-                    + $"Send its numbers in use, or state that it has none (the row '{name},none' in a file)."
+                $"'{name}' cannot resume, because the numbers in use do not mention it. The backup was taken while "
+                    + "this name was still suspended after an earlier restore, so even numbers from before the backup "
+                    + "may be missing. Send its highest numbers in use. If it has never issued a number, state that "
+                    + $"instead (in the CLI, add the row '{name},none' to the file)."
             ),
             CommandStatus.SkipRequired => new(
                 OrdoErrorCode.SequenceSuspended,
-                $"'{name}' has no format, and is not among the numbers in use. Specify how many IDs to "
-                    + "skip (--skip N in the CLI), or its highest ID in use."
+                $"'{name}' cannot resume, because the numbers in use do not mention it, and it may have issued IDs "
+                    + "after the backup. Send its highest ID in use, or specify how many IDs to skip (--skip N in the "
+                    + "CLI). Skip at least as many IDs as it can have issued since the backup."
             ),
             CommandStatus.SkipTooLate => new(
                 OrdoErrorCode.Rejected,
-                $"Nothing was skipped, because '{name}' has already resumed with a smaller margin. Add its highest "
-                    + $"ID to the numbers in use, or raise it with 'ordo seq advance {name} --after ID'."
+                $"Nothing was skipped, because '{name}' has already resumed, and skipped fewer IDs then than this "
+                    + "request specifies. A sequence skips IDs only once. To raise it now, add its highest ID to the "
+                    + $"numbers in use, or run 'ordo seq advance {name} --after ID'."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.SequenceSuspended,
-                $"The request states that '{name}' has no numbers, but it has issued some. Send its numbers in use."
+                $"'{name}' cannot resume. The request states that it has no numbers in use, but its counter shows "
+                    + "that it has issued some. Send its highest numbers in use (in the CLI, put them in place of the "
+                    + $"row '{name},none')."
             ),
             CommandStatus.SequencesStillSuspended => new(
                 OrdoErrorCode.SequenceSuspended,
-                "New names cannot resume while a sequence is suspended. Resume those that 'ordo seq list' shows first."
+                "New names cannot resume, because some existing sequences are still suspended. Find them with "
+                    + "'ordo seq list', resume them with 'ordo seq resume --used FILE', and then repeat this request."
             ),
             CommandStatus.InvalidNumber => InvalidNumber(result.GetPayload<UnrecognizedNumber>(), name),
             CommandStatus.NumberTooFarAhead => NumberTooFarAhead(result.GetPayload<DistantNumber>(), name),
@@ -96,8 +103,9 @@ internal static class SequenceErrors
     {
         var action = suspended.Exists
             ? "An admin must run 'ordo seq resume --used FILE' with the numbers in use."
-            : "The sequence does not exist. If it has numbers in use, an admin must first run 'ordo seq create'. "
-                + "'ordo seq resume --used FILE --all' resumes all sequences and new names.";
+            : "The sequence does not exist, but it may have been created after that time. If it has numbers in use, an "
+                + "admin must first run 'ordo seq create'. To resume all sequences and allow new ones, an admin must "
+                + "run 'ordo seq resume --used FILE --all'.";
         return new(
             OrdoErrorCode.SequenceSuspended,
             $"'{name}' is suspended, because the cluster was restored and does not know which numbers were issued "
@@ -120,9 +128,9 @@ internal static class SequenceErrors
     private static OperationError NumberTooFarAhead(DistantNumber number, string name) =>
         new(
             OrdoErrorCode.FormatMismatch,
-            $"{number.Number} is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead, so it is probably "
-                + $"mistyped. If it is correct, run 'ordo seq advance {name} --after {number.HighestAllowedNumber}', "
-                + "and then repeat this request."
+            $"{number.Number} is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead of the counter of "
+                + $"'{name}', so it is probably mistyped. If it is correct, raise the counter in steps. Run "
+                + $"'ordo seq advance {name} --after {number.HighestAllowedNumber}', and then repeat this request."
         );
 
     private static string FormatIdCount(long count) => count == 1 ? "1 ID" : $"{count} IDs";

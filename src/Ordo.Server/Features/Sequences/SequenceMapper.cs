@@ -54,7 +54,10 @@ internal static class SequenceMapper
             AlreadyExisted = settings.AlreadyExisted,
         }.WithoutEmptyFields();
 
-    /// <summary>Returns only what an update has determined.</summary>
+    /// <summary>
+    /// Builds a reply from the request and its result alone, so it has only the name and the changed settings. The
+    /// operation normally replaces it with the whole sequence, which it reads afterward.
+    /// </summary>
     public static Sequence ToUpdated(UpdateSequenceRequest request, in CommandResult result) =>
         new Sequence
         {

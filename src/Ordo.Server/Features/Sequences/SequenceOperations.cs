@@ -223,7 +223,11 @@ internal static class SequenceOperations
         return found;
     }
 
-    /// <remarks>The command has one text for both fields, and a document number can consist of digits.</remarks>
+    /// <summary>
+    /// Checks that the request uses afterNumber for a sequence with a format, and afterId for one without. The state
+    /// machine cannot check this, because the command stores either field as the same text. A text such as 41 can be an
+    /// ID or a document number.
+    /// </summary>
     private static OperationError? CheckAdvance(string name, bool isAfterNumber, IStateView state)
     {
         var hasFormat = state.Registers.Summarize(name) is not null;
@@ -282,7 +286,8 @@ internal static class SequenceOperations
             { EarlierSeries.Count: > SeriesRules.MaxSeriesPerRegister } =>
                 $"Send at most {SeriesRules.MaxSeriesPerRegister:N0} earlier series.",
 
-            // The response lists an empty or overlong number like any other invalid one.
+            // Validate only the name here. An empty or overlong number must not fail the whole preview, because the
+            // response lists it among the rejected numbers, like any other invalid one.
             { Used.Numbers.Count: > 0 and <= SequenceRules.MaxUsedNumbersPerCommand } => SequenceRules.ValidateName(
                 request.Name
             ),

@@ -187,8 +187,8 @@ internal static class TreeOperations
         }
 
         var waitMs = request.Wait?.ToMs() ?? DefaultWatchMs;
-        var history = call.Member.RecentTreeChanges;
-        var epoch = history.Epoch;
+        var recent = call.Member.RecentTreeChanges;
+        var epoch = recent.Epoch;
         using var ending = new TimeoutSource(
             TimeSpan.FromMilliseconds(waitMs),
             call.Clock,
@@ -203,8 +203,8 @@ internal static class TreeOperations
             while (true)
             {
                 // The wait begins before the read, so that no change can fall between them.
-                var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);
-                var isLastRead = waitMs == 0 || ending.IsCancellationRequested || history.Epoch != epoch;
+                var wait = recent.WaitAsync(request.Path, request.Recursive, ending.Token);
+                var isLastRead = waitMs == 0 || ending.IsCancellationRequested || recent.Epoch != epoch;
                 var reply = await ReadAfterAsync(after);
                 if (isLastRead || reply.Value is not { Missed: false, Changes.Count: 0 })
                 {
@@ -224,6 +224,6 @@ internal static class TreeOperations
         }
 
         Task<OperationResult<WatchNodeResponse>> ReadAfterAsync(ulong? after) =>
-            ReadAsync(call, read => read.ReadChanges(history, request.Path, request.Recursive, after));
+            ReadAsync(call, read => read.ReadChanges(recent, request.Path, request.Recursive, after));
     }
 }

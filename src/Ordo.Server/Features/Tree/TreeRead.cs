@@ -59,7 +59,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     }
 
     public OperationResult<WatchNodeResponse> ReadChanges(
-        RecentTreeChanges history,
+        RecentTreeChanges recent,
         string path,
         bool isRecursive,
         ulong? after
@@ -71,7 +71,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         }
 
         // The read is linearizable, so a position in the future must come from another cluster.
-        if (after is null || after > position || history.ReadAfter(after.Value, path, isRecursive) is not { } changes)
+        if (after is null || after > position || recent.ReadAfter(after.Value, path, isRecursive) is not { } changes)
         {
             return CreateMissedReply();
         }

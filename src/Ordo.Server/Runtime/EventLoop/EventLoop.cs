@@ -27,7 +27,9 @@ internal sealed class EventLoop(
 
     private static readonly TimeSpan LongStepDuration = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>How often the metrics get the member's status while no peer sends one.</summary>
+    /// <summary>
+    /// How often the metrics get a new copy of the member's status. They also get one whenever a peer's status arrives.
+    /// </summary>
     private static readonly TimeSpan InfoInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly List<MemberInput> _takenInputs = new(MaxInputsPerStep);
@@ -69,7 +71,7 @@ internal sealed class EventLoop(
             }
 
             services.Metrics.Consumers.UpdateIfDue(member.State, member.IsCaughtUp, time, services.Clock);
-            ReportToSupervisor();
+            ReportToLifecycleDriver();
             var duration = services.Clock.GetInstant() - time.Now;
             if (nextStepAt > time.Now)
             {
@@ -77,8 +79,9 @@ internal sealed class EventLoop(
                 await inbox.WaitToTakeAsync(stop);
             }
 
-            // A loop that always has work never gives up its thread. If the pool has no other thread, the heartbeats
-            // that the loop has queued would not be sent.
+            // Give up the thread after a long step. While inputs keep arriving, the loop never has to wait, so it would
+            // keep its thread forever. If the pool has no other thread, the tasks that send the queued heartbeats would
+            // then never run.
             if (duration > LongStepDuration)
             {
                 await Task.Yield();
@@ -160,7 +163,7 @@ internal sealed class EventLoop(
         return effects.NextStepAt;
     }
 
-    private void ReportToSupervisor()
+    private void ReportToLifecycleDriver()
     {
         if (_eventLog.LogChanges(member))
         {
@@ -199,9 +202,9 @@ internal sealed class EventLoop(
     }
 
     /// <summary>
-    /// Fails all waiting topic reads if this member is isolated. A member is isolated after two election timeouts in
-    /// which it could not receive log entries. Clients would otherwise keep waiting here for messages that other
-    /// members already have.
+    /// Fails all reads that wait for a change, such as a new message, if this member is isolated. A member is isolated
+    /// after two election timeouts in which it could not receive log entries. Clients would otherwise keep waiting here
+    /// for changes that other members already have.
     /// </summary>
     private void FailWaitingReadsIfIsolated(Instant now)
     {

@@ -12,7 +12,10 @@ namespace Ordo.Server.Runtime;
 /// </remarks>
 internal sealed class EventLoopInbox
 {
-    /// <summary>This equals the highest value of <c>requests:maxPending</c>, which the member enforces.</summary>
+    /// <summary>
+    /// The most requests of one sender that can wait here. It equals the highest allowed value of the setting
+    /// <c>requests:maxPending</c>. The member enforces the configured value, so this limit is only a safeguard.
+    /// </summary>
     internal const int MaxRequestsPerSender = 65_536;
 
     private const int MaxInternalInputs = 32_768;
@@ -36,8 +39,10 @@ internal sealed class EventLoopInbox
     private bool _isClosed;
 
     /// <summary>
-    /// The principal of a command, or the flow of any other request. A caller's commands thus stay in order, whichever
-    /// threads submit them. Only renewals overtake them.
+    /// Identifies the queue in which a request waits. Commands are queued by their principal, so a caller's commands
+    /// stay in order whichever threads submit them. A principal's lease renewals have a separate queue, so that they
+    /// can overtake its other commands. Any other request, such as a read, is queued by its <c>Flow</c>, which usually
+    /// stands for one user.
     /// </summary>
     private readonly record struct Sender(Principal? Principal, bool IsRenewal, Flow? Flow);
 
@@ -90,7 +95,9 @@ internal sealed class EventLoopInbox
         _channel.Writer.TryWrite(input) ? ValueTask.CompletedTask : new ValueTask(PostWhenPossibleAsync(input));
 
     /// <summary>Moves inputs to a list until it has <paramref name="maxCount"/> items or the inbox is empty.</summary>
-    /// <remarks>Each request of a batch counts as an item.</remarks>
+    /// <remarks>
+    /// A batch of commands counts once for each request in it, so the list can end up shorter than the limit.
+    /// </remarks>
     public void Take(List<MemberInput> inputs, int maxCount)
     {
         while (inputs.Count < maxCount && _channel.Reader.TryRead(out var input))

@@ -6,15 +6,19 @@ namespace Ordo.Server.Runtime;
 /// Proposes the deletion of empty containers, ended lock reservations, and expired TTL nodes, keys and messages.
 /// </summary>
 /// <remarks>
-/// The state machine decides what is due, by the cluster time of the command. The time in the state advances only with
-/// commands, so the sweeper also adds the time that has passed since its own last sweep. Every member runs a sweeper,
-/// and extra sweeps are harmless.
+/// The state machine decides what is due, by the cluster time of the command. The time in the state advances only when
+/// a command is applied, so in an idle cluster nothing would ever seem due. The sweeper therefore estimates the current
+/// cluster time. It takes the time of its own last sweep, and adds the time that has passed since. Every member runs a
+/// sweeper, and extra sweeps are harmless.
 /// </remarks>
 internal static class StateSweeper
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>A waiter gets a lock up to this long after its reservation has ended.</summary>
+    /// <summary>
+    /// How often ended lock reservations are checked for. When a reservation ends, the next waiter can therefore get
+    /// the lock up to this much later.
+    /// </summary>
     private static readonly TimeSpan LockSweepInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan HistorySweepInterval = TimeSpan.FromSeconds(20);
@@ -24,7 +28,8 @@ internal static class StateSweeper
         Task.WhenAll(
             SweepAsync(host, interval, new SweepTreeCommand(), state => state.Tree.NextSweepAtMs),
             SweepAsync(host, LockSweepInterval, new SweepLocksCommand(), state => state.Locks.NextSweepAtMs),
-            // Every command removes expired history, so the command that sweeps locks also serves for that.
+            // Expired keys and messages need no command of their own, because the state machine removes some before
+            // every command. An idle cluster only needs any harmless command, so the lock sweep is reused.
             SweepAsync(host, HistorySweepInterval, new SweepLocksCommand(), state => state.NextKeyExpiryAtMs),
             SweepAsync(host, HistorySweepInterval, new SweepLocksCommand(), state => state.Topics.NextExpiryAtMs)
         );

@@ -6,8 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Runs the <see cref="LifecycleMachine"/> state machine, which decides when a member starts and stops. The
-/// lifecycleDriver passes events to that state machine one at a time, and carries out the effects that it requests.
+/// Runs the <see cref="LifecycleMachine"/>, which decides when a member starts and stops. This class passes events to
+/// that state machine one at a time, and carries out the effects that it requests.
 /// </summary>
 /// <remarks>
 /// <see cref="LifecycleMachine"/> writes to the disk while this class holds its lock, so acquiring the lock can be
@@ -21,8 +21,8 @@ internal sealed class LifecycleDriver : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly RuntimeContext _services;
     private readonly ITimer _timer;
-    private volatile EventLoopRunner? _run;
-    private Task _runTask = Task.CompletedTask;
+    private volatile EventLoopRunner? _runner;
+    private Task _runnerTask = Task.CompletedTask;
     private Task _shutdownTask = Task.CompletedTask;
     private IExternalLog? _externalLog;
     private Task _closeExternalLogTask = Task.CompletedTask;
@@ -47,22 +47,22 @@ internal sealed class LifecycleDriver : IAsyncDisposable
     public PeerHost Peers { get; }
 
     /// <summary>The inbox of the current <see cref="EventLoopRunner"/>, or null if the storage is not open.</summary>
-    public EventLoopInbox? Inbox => _run?.Inbox;
+    public EventLoopInbox? Inbox => _runner?.Inbox;
 
     /// <inheritdoc cref="EventLoopRunner.Backups"/>
-    public BackupSource? Backups => _run?.Backups;
+    public BackupSource? Backups => _runner?.Backups;
 
     /// <summary>
     /// Whether the data directory is still in use. After <see cref="ShutDownAsync"/>, true means that a disk operation
     /// is hung.
     /// </summary>
-    public bool IsDirectoryInUse => !_shutdownTask.IsCompleted || _run is not null;
+    public bool IsDirectoryInUse => !_shutdownTask.IsCompleted || _runner is not null;
 
     /// <summary>Waits until nothing uses the data directory. Call it after <see cref="ShutDownAsync"/>.</summary>
     public async Task WaitUntilDirectoryIsUnusedAsync()
     {
         await _shutdownTask;
-        await _runTask;
+        await _runnerTask;
     }
 
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed class LifecycleDriver : IAsyncDisposable
             if (!WaitForLifecycleWrite())
             {
                 Milestones.OnStopped();
-                _run?.Stop();
+                _runner?.Stop();
                 return;
             }
         }
@@ -145,7 +145,9 @@ internal sealed class LifecycleDriver : IAsyncDisposable
     public void OnConfigurationApplied(ClusterConfiguration configuration) =>
         _ = Task.Run(() => UpdateOrFail(now => Lifecycle.OnConfigurationApplied(configuration, now)));
 
-    /// <summary>Closes the timer and the peer connections. Call it once the life cycle has stopped.</summary>
+    /// <summary>
+    /// Closes the timer and the peer connections. Call it once the <see cref="LifecycleMachine"/> has stopped.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         lock (_lock)
@@ -226,20 +228,20 @@ internal sealed class LifecycleDriver : IAsyncDisposable
                 _ = Task.Run(() => ProbeAsync(probe));
                 break;
             case LifecycleEffect.OpenStorage:
-                var run = _run = new EventLoopRunner(this, _services);
-                _runTask = Task.Run(() => SuperviseAsync(run));
+                var runner = _runner = new EventLoopRunner(this, _services);
+                _runnerTask = Task.Run(() => RunUntilClosedAsync(runner));
                 break;
             case LifecycleEffect.CreateExternalLog create:
                 _externalLog!.BeginCreate(create.Proposal);
                 break;
             case LifecycleEffect.StartMember start:
-                _run!.StartMember(start);
+                _runner!.StartMember(start);
                 break;
             case LifecycleEffect.PostInput post:
                 Inbox?.Post(post.Input);
                 break;
             case LifecycleEffect.StopMember:
-                _run!.Stop();
+                _runner!.Stop();
                 break;
             case LifecycleEffect.Notify notice:
                 Log(notice);
@@ -260,14 +262,14 @@ internal sealed class LifecycleDriver : IAsyncDisposable
         UpdateOrFail(now => Lifecycle.OnProbeCompleted(probe, reply, error, now));
     }
 
-    private async Task SuperviseAsync(EventLoopRunner run)
+    private async Task RunUntilClosedAsync(EventLoopRunner runner)
     {
-        using (run)
+        using (runner)
         {
-            await run.RunAsync();
+            await runner.RunAsync();
             UpdateOrFail(now =>
             {
-                _run = null;
+                _runner = null;
                 Lifecycle.OnStorageClosed(now);
             });
         }

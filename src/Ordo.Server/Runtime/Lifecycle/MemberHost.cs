@@ -66,7 +66,8 @@ internal sealed class MemberHost : IAsyncDisposable
             OnRoleChanged = LeaseCountdown.RestartAll,
         };
 
-        // The history comes first, so that it has all changes of each tree that the feed publishes.
+        // Listeners are notified in this order. RecentTreeChanges must precede TreeFeed, so that it already has all
+        // changes that led to a tree when the feed publishes that tree.
         AddStateListener(RecentTreeChanges);
         AddStateListener(TreeFeed);
         AddStateListener(LeaseCountdown);
@@ -118,7 +119,12 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <inheritdoc cref="PublishedProgress.RejectsBulkData"/>
     public bool RejectsBulkData => _lifecycle.Progress.RejectsBulkData;
 
-    /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
+    /// <summary>
+    /// Whether the cluster may have users, even if <see cref="Users"/> is empty. An empty list disables access control,
+    /// so a member that may only be behind must catch up before it relies on that list. It does so if it uses TLS, if
+    /// its log is external, or if the cluster's configuration has ever changed, as it has for a member that joined
+    /// later.
+    /// </summary>
     public bool MayHaveUsers =>
         Users.Count > 0
         || _options.SupportsPeerTls
@@ -216,7 +222,10 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>
     /// Waits while <see cref="DiskPressure.ShouldDelayMessages"/> is true, but for at most two seconds.
     /// </summary>
-    /// <remarks>Call it before submitting a message. With the limit, a hung disk cannot stop messages.</remarks>
+    /// <remarks>
+    /// Call this before submitting a message. The delay gives a voter time to save its history, so that it need not
+    /// pause all commands. The wait is limited, so that one voter's hung disk cannot block messages forever.
+    /// </remarks>
     public async ValueTask DelayMessagesAsync()
     {
         for (var count = 0; count < 100 && _lifecycle.Progress.ShouldDelayMessages; count++)
@@ -290,7 +299,8 @@ internal sealed class MemberHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs a read function, and runs it again after each change to the named topic, until it returns a non-null value.
+    /// Runs a read function until it returns a non-null value. The function runs again after each event whose
+    /// <see cref="StateEvent.WaitKey"/> is <paramref name="name"/>, such as a new message in the topic of that name.
     /// </summary>
     /// <remarks>
     /// The timeout applies only to the first read. Use the cancellation token to limit the wait after that.

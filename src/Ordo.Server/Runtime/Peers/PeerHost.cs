@@ -60,7 +60,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
     public Task ServeAsync(ConnectionContext connection) => _inboundConnections.OnConnectedAsync(connection);
 
-    /// <summary>Carries out <see cref="LifecycleEffect.ConnectToPeers"/>, under the supervisor's lock.</summary>
+    /// <summary>Carries out <see cref="LifecycleEffect.ConnectToPeers"/>, under LifecycleDriver's lock.</summary>
     public void ConnectTo(ClusterConfiguration? configuration)
     {
         Links.ApplyConfiguration(configuration);
@@ -71,7 +71,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         }
     }
 
-    /// <summary>Carries out <see cref="LifecycleEffect.ReconnectToPeers"/>, under the supervisor's lock.</summary>
+    /// <summary>Carries out <see cref="LifecycleEffect.ReconnectToPeers"/>, under LifecycleDriver's lock.</summary>
     public void Reconnect(bool closesInboundConnections)
     {
         if (closesInboundConnections)

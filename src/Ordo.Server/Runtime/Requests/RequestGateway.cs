@@ -3,8 +3,8 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Passes requests to the member's inbox, or rejects them if the member is not running. It never takes the supervisor's
-/// lock.
+/// Passes requests to the member's inbox, or rejects them if the member is not running. It never takes the lock of the
+/// <see cref="LifecycleDriver"/>, which can be held during a slow disk write.
 /// </summary>
 internal sealed class RequestGateway(LifecycleDriver lifecycleDriver, MemberMetrics metrics)
 {

@@ -8,7 +8,9 @@ namespace Ordo.Server.Runtime;
 /// A read that has already started may miss a change that a new caller knows about. That caller therefore gets the
 /// result of the next read, and can have to wait for two reads.
 /// </remarks>
-/// <param name="pause">Starts when a read has ended. The next read waits for it.</param>
+/// <param name="pause">
+/// Returns a task that delays the next read, which limits how often reads run. It is called when a read has ended.
+/// </param>
 internal sealed class SharedRead<T>(Func<Task<T>> read, Func<Task>? pause = null)
 {
     private readonly Lock _lock = new();

@@ -61,7 +61,9 @@ internal sealed class WaitingReads : IStateListener
             }
             catch (HistoryReadException)
             {
-                read.OnFailed(Member.HistoryDamagedFailure); // A retry or the scrub starts the repair.
+                // The member is not told of the damage here. The client's retry or the scrub finds it again, and starts
+                // the repair.
+                read.OnFailed(Member.HistoryDamagedFailure);
             }
         }
     }
@@ -100,7 +102,10 @@ internal interface IWaitingRead : IStateReadCallback
     /// <summary>Whether the read has completed or was canceled.</summary>
     bool IsCompleted { get; }
 
-    /// <summary>Runs the read in its flow's turn.</summary>
+    /// <summary>
+    /// The callback through which to run the read. It queues the read behind the other reads of the same flow (usually
+    /// one user), so that an event that wakes thousands of reads does not hold up the event loop.
+    /// </summary>
     IStateReadCallback Callback { get; }
 }
 
@@ -127,7 +132,10 @@ internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<Read
 
     public IStateReadCallback Callback { get; }
 
-    /// <summary>Ends the wait. This object stays in its list for a while, so it releases the request.</summary>
+    /// <summary>
+    /// Ends the wait. The canceled read stays in <see cref="WaitingReads"/> until the next event or cleanup. It
+    /// therefore drops its read function now, so that the request that the function refers to can be garbage collected.
+    /// </summary>
     public void Cancel(CancellationToken token)
     {
         _read = null;

@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>A change from the history. Its readers match only <c>world:anyone</c>, so it needs no ACLs.</summary>
+/// <summary>A recent change of the tree. Its readers match only <c>world:anyone</c>, so it needs no ACLs.</summary>
 /// <param name="RestrictedPath">
 /// The highest node from the watched one down to the changed one that not everyone could read at the time, or null.
 /// </param>
@@ -14,7 +14,7 @@ internal readonly record struct RecordedChange(ulong Position, TreeChange Change
 
 /// <summary>Keeps the recent changes of the tree, and wakes the reads that wait for one. It is thread-safe.</summary>
 /// <remarks>
-/// The history is not replicated, but all members record the same changes at the same positions, so a watch can move
+/// The changes are not replicated, but all members record the same ones at the same positions, so a watch can move
 /// between members. Changes are appended to chunks of bytes, which spares the garbage collector an object per change.
 /// Written bytes never change, so readers decode them outside the lock.
 /// </remarks>
@@ -46,7 +46,7 @@ internal sealed class RecentTreeChanges : IStateListener
     private readonly Dictionary<string, HashSet<Waiter>> _subtreeWaiters = [];
     private long _createdChunkCount;
 
-    /// <summary>The history has every change after this position.</summary>
+    /// <summary>Every change after this position is still recorded.</summary>
     private ulong _startPosition;
 
     /// <summary>The position of the last command whose changes have all been recorded.</summary>

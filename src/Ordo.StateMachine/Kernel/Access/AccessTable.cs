@@ -22,7 +22,10 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
     private readonly UserRevocationTable _userRevocations = new(tracker);
     private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
 
-    /// <summary>Runs after a user has been deleted, so that modules can end what the user left in force.</summary>
+    /// <summary>
+    /// Runs after a user has been deleted, so that modules can end what the user has left behind, such as the
+    /// reservation of a lock.
+    /// </summary>
     public Action? UserDeleted { get; set; }
 
     public override string SectionName => "access";
@@ -161,7 +164,8 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
 
         if (request.Bind is { } bind && !identities.Exists(identity => identity.Binding == bind))
         {
-            // Every token of a shared binding would match both users, and would therefore be rejected.
+            // Two users must not have the same binding. A JSON Web Token that matches it would identify both users, and
+            // an ambiguous token is rejected.
             if (Users.Any(other => other.Name != user.Name && HasBinding(other, bind)))
             {
                 return CommandResult.FromStatus(CommandStatus.CredentialInUse);
@@ -217,7 +221,8 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
             return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
         }
 
-        // A shared token would identify only one of its users, which could lock out the last admin.
+        // Two users must not have the same token. The token would identify only one of them, so the other could no
+        // longer sign in with it. That other user could be the last admin.
         if (!user.TokenHash.IsEmpty && Users.Any(other => other.Name != user.Name && HasToken(other, user.TokenHash)))
         {
             return CommandResult.FromStatus(CommandStatus.CredentialInUse);

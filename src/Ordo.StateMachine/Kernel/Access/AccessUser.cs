@@ -29,7 +29,10 @@ public enum Permission : byte
 }
 
 /// <summary>Grants a permission on every name that starts with a prefix. An empty prefix matches every name.</summary>
-/// <remarks><see cref="PermissionPrefixes"/> defines how the prefix matches names of other shapes.</remarks>
+/// <remarks>
+/// A prefix can also be a path in the tree, such as <c>/app/config</c>, or a consumer, such as <c>orders/billing</c>.
+/// <see cref="PermissionPrefixes"/> defines how those match.
+/// </remarks>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix)
 {
     internal bool IsForNames => Includes(Permission.Read) && PermissionPrefixes.IsPlain(NamePrefix);
@@ -65,7 +68,7 @@ public readonly record struct OldToken(ulong Id, ReadOnlyMemory<byte> Hash)
     public Principal Principal => new(PrincipalKind.Token, Id);
 }
 
-/// <summary>One binding of a user.</summary>
+/// <summary>An <see cref="IdentityBinding"/> that has been added to a user, together with its unique ID.</summary>
 /// <param name="Id">The log position of the command that has added the binding.</param>
 public readonly record struct BoundIdentity(ulong Id, IdentityBinding Binding)
 {

@@ -39,16 +39,24 @@ public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId =
 
     public static Principal Anonymous => new(PrincipalKind.Anonymous);
 
-    /// <summary>Whether the sender authenticated as a user, with a token or a certificate.</summary>
+    /// <summary>
+    /// Whether the sender authenticated as a user, with a static token, a certificate or a JSON Web Token.
+    /// </summary>
     public bool IsUser => Kind >= PrincipalKind.Token;
 
-    /// <summary>Whether the kind is known, and the principal has a valid subject exactly if it needs one.</summary>
+    /// <summary>
+    /// Whether the kind is known and the subject fits it. A JSON Web Token must have a valid subject, and every other
+    /// kind must have none.
+    /// </summary>
     public bool IsValid =>
         Kind == PrincipalKind.Jwt
             ? IdentityBinding.IsValidField(Subject ?? "")
             : Kind < PrincipalKind.Jwt && Subject is null;
 
-    /// <summary>Returns only the credential, which all subjects of a group share.</summary>
+    /// <summary>
+    /// Returns the principal without its subject. Several people can sign in through one binding, for example one for a
+    /// group. Their principals differ only in the subject, and are equal without it.
+    /// </summary>
     public Principal WithoutSubject() => this with { Subject = null };
 
     internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>

@@ -12,7 +12,10 @@ public abstract record UserCommand(string UserName) : Command
         || kind == UpdateUserCommand.Definition.Kind
         || kind == DeleteUserCommand.Definition.Kind;
 
-    /// <summary>Rejects the two values that stand for null in an encoded command.</summary>
+    /// <summary>
+    /// Returns an error message for an empty list of rules or a quota of 0, and otherwise null. The encoded command
+    /// uses these two values to mean "not specified", so they would be silently ignored.
+    /// </summary>
     private protected static string? ValidateNotEmpty(IReadOnlyList<AccessRule>? rules, int? quotaPercent) =>
         (rules, quotaPercent) switch
         {
@@ -25,7 +28,10 @@ public abstract record UserCommand(string UserName) : Command
 
 /// <summary>Creates a user, or confirms that it exists with these settings.</summary>
 /// <remarks>The payload of a success is <see cref="CreatedUser"/>.</remarks>
-/// <param name="TokenHash">The hash of the token. It is empty for a user who has only certificates.</param>
+/// <param name="TokenHash">
+/// The hash of the user's static token. It is empty for a user who has no static token, such as one who uses only
+/// certificates.
+/// </param>
 /// <param name="QuotaPercent">From 1 to 100. The default is 100.</param>
 public sealed record CreateUserCommand(
     string UserName,
@@ -63,7 +69,8 @@ public sealed record UpdateUserCommand(
     internal static CommandDefinition<UpdateUserCommand> Definition { get; } = new(kind: 65, Permission.Admin, Read);
 
     /// <summary>
-    /// Whether the tokens other than the newest one stay valid. By default, only a new token revokes them.
+    /// Whether the user's earlier tokens stay valid. If this is null, a command that sets a token revokes the earlier
+    /// ones, and any other command keeps them.
     /// </summary>
     public bool? KeepsOldTokens { get; init; }
 

@@ -19,7 +19,10 @@ public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(stri
     /// <summary>The subject of the JSON Web Token with which the user has signed in, or null.</summary>
     public string? Subject { get; init; }
 
-    /// <summary>The issuer of that token, or null. An admin could bind an issuer that claims any subject.</summary>
+    /// <summary>
+    /// The issuer of that token, or null. The subject alone does not identify a person, because an admin could bind
+    /// another issuer that puts any subject into its tokens.
+    /// </summary>
     public string? Issuer { get; init; }
 
     /// <summary>The time in Unix milliseconds, according to the member that received the request.</summary>

@@ -14,13 +14,21 @@ public sealed record BatchCommand(IReadOnlyList<BatchItem> Items) : Command
     /// <summary>The most commands in a batch. A member applies them in one step, so this must be quick.</summary>
     public const int MaxItems = 64;
 
-    /// <summary>The most messages, keys or document numbers of a command that is still batched.</summary>
+    /// <summary>
+    /// A command with more messages, keys or document numbers than this gets its own log entry instead of joining a
+    /// batch.
+    /// </summary>
     internal const int MaxRecordsPerItem = 16;
 
-    /// <summary>The largest total size of the messages of a command that is still batched.</summary>
+    /// <summary>
+    /// A command whose messages are larger than this in total gets its own log entry instead of joining a batch.
+    /// </summary>
     internal const int MaxPayloadBytesPerItem = 1024;
 
-    /// <remarks>No module registers it, because reading a batch requires the commands of all modules.</remarks>
+    /// <remarks>
+    /// No module registers this definition, and its decoder is never called. A batch can contain the commands of any
+    /// module, so <see cref="BatchReader"/> decodes it with the definitions of all modules.
+    /// </remarks>
     internal static CommandDefinition<BatchCommand> Definition { get; } =
         new(kind: 33, Permission.None, static (_, ref _) => throw new UnreachableException("Use a BatchReader."));
 

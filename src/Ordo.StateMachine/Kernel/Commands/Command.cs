@@ -26,12 +26,14 @@ public abstract record Command
     public Permission RequiredPermission => GetDefinition().RequiredPermission;
 
     /// <summary>
-    /// The permissions that the sender needs besides <see cref="RequiredPermission"/>. The sender does not need
-    /// them if the command <see cref="OnlyConfirms"/> a resource.
+    /// The permissions that the sender needs besides <see cref="RequiredPermission"/>. For example, creating a sequence
+    /// needs the admin permission on its name. The sender does not need them if <see cref="OnlyConfirms"/> returns
+    /// true.
     /// </summary>
     /// <remarks>
     /// Declare such a permission here instead of checking it in the handler, so that members can keep a forbidden
-    /// command out of the log. A command that is validated in place cannot have one.
+    /// command out of the log. A command with <see cref="CommandDefinition.ValidateInPlace"/> cannot have extra
+    /// permissions, because it is not decoded into an object on which this property could be read.
     /// </remarks>
     public virtual IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions => [];
 
@@ -49,7 +51,10 @@ public abstract record Command
     /// Whether the command stores data that can fill a disk quickly, such as messages. Members do not propose such a
     /// command while a voter is low on disk space.
     /// </summary>
-    /// <remarks>It is false for a batch, whose sender must leave such commands out while space is low.</remarks>
+    /// <remarks>
+    /// This is always false for a batch, because rejecting a batch would also reject its other commands. While disk
+    /// space is low, the code that builds batches must therefore submit such commands on their own.
+    /// </remarks>
     public virtual bool AddsBulkData => false;
 
     /// <summary>How many requests of clients the command carries.</summary>
@@ -69,15 +74,20 @@ public abstract record Command
     public virtual long EstimateWork(IStateView state) => CommandWork.Expensive;
 
     /// <summary>
-    /// If members propose this command to clean up after a user, returns the ID of that user, or 0 if there is no such
-    /// user. Returns null for all other commands.
+    /// Returns the ID of the user whose data this command cleans up, such as the owner of an expiring lease. Returns 0
+    /// if that data has no owner, and null if the command is not a cleanup. Members queue cleanups by user, so that one
+    /// user's many cleanups do not delay those of another.
     /// </summary>
     public virtual ulong? FindCleanupUserId(IStateView state) => null;
 
     /// <summary>Returns a message that describes the first invalid field, or null if the command is valid.</summary>
     public abstract string? Validate();
 
-    /// <summary>Returns whether the command changes nothing, because the resource that it creates exists.</summary>
+    /// <summary>
+    /// Returns whether this command would create a resource that already exists. The command then only checks the
+    /// settings, and needs no <see cref="ExtraPermissions"/>. An application can thus send its create requests at every
+    /// start without being an admin.
+    /// </summary>
     public virtual bool OnlyConfirms(IStateView state) => false;
 
     /// <summary>Returns the fields that <c>ordo wal</c> prints after the target name.</summary>

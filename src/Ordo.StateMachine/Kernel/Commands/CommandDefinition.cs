@@ -39,7 +39,8 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
 
     /// <summary>
     /// Whether the command may be part of a <see cref="BatchCommand"/>. Such a command must belong to the initial
-    /// feature level, and cannot have <see cref="Command.ExtraPermissions"/>.
+    /// feature level, and cannot have <see cref="Command.ExtraPermissions"/>. A member does not look inside a batch
+    /// when it decides to raise the level, and extra permissions are not checked for the commands of a batch.
     /// </summary>
     public bool IsBatchable { get; init; }
 

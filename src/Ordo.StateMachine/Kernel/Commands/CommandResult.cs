@@ -42,7 +42,9 @@ public readonly record struct CommandResult
 
     /// <summary>
     /// Whether an administrative command has succeeded without changing anything, and so needs no audit record. A
-    /// handler sets this only if it is certain. The state then clears it, so no client or session ever sees it.
+    /// handler sets this only if it is certain, because a real change would otherwise go unrecorded.
+    /// <see cref="OrdoState"/> clears the flag before it returns or stores the result, so no client or session ever
+    /// sees it.
     /// </summary>
     internal bool ChangedNothing { get; init; }
 

@@ -1,6 +1,9 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The terms of <see cref="Command.EstimateWork"/>. One unit is roughly a nanosecond of CPU time.</summary>
+/// <summary>
+/// Typical costs, from which commands compute <see cref="Command.EstimateWork"/>. One unit is roughly a nanosecond of
+/// CPU time.
+/// </summary>
 /// <remarks><see cref="OrdoState.WorkDone"/> counts the actual work in the same unit.</remarks>
 public static class CommandWork
 {

@@ -5,8 +5,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>Replaces the cluster configuration, unless it has changed since the sender read it.</summary>
 /// <remarks>
-/// A log backend without a leader uses this command, so that only the first of several concurrent changes takes effect.
-/// Raft has a kind of log entry for this purpose, because it must act on a change before the change is committed.
+/// A log backend without a leader, such as etcd, uses this command. Several members can propose a change at the same
+/// time there, and the hash ensures that only the first one takes effect. Raft uses a special kind of log entry
+/// instead, because it must act on a change before the change is committed.
 /// </remarks>
 /// <param name="PreviousHash">The hash of the <see cref="OrdoState.EncodedClusterConfiguration"/> to replace.</param>
 /// <param name="Configuration">The encoded new configuration.</param>

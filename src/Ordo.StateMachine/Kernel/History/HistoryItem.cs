@@ -17,17 +17,22 @@ public enum HistoryTable : byte
     ExpiringKeys,
 
     /// <summary>
-    /// The messages of topics, which have consecutive offsets in partition 0. All offsets below the watermark of their
-    /// scope are deleted, so a store can drop them by range.
+    /// The messages of topics. All messages of a topic are in partition 0, at consecutive offsets. A topic is trimmed
+    /// from its start, so the deleted messages are exactly those below one offset, the watermark. A store can therefore
+    /// drop them as one range.
     /// </summary>
     Messages,
 }
 
 /// <summary>Identifies an item within its table. Keys are ordered by their three fields.</summary>
 /// <param name="Scope">
-/// The resource that the item belongs to. A scope is never reused, so a recreated name cannot see older items.
+/// The ID of the resource that the item belongs to, such as a sequence or a topic. IDs are never reused. If a resource
+/// is deleted and created again with the same name, it therefore cannot see the old items that are still on disk.
 /// </param>
-/// <param name="Partition">A list of records within the scope, or the upper half of a digest.</param>
+/// <param name="Partition">
+/// For a record, the list within the scope that it belongs to. For example, a register has separate lists for the
+/// entries and the voids of each period. For an idempotency key, the upper half of the key's digest.
+/// </param>
 /// <param name="Offset">The position of a record in its list, or the lower half of a digest.</param>
 public readonly record struct HistoryKey(ulong Scope, ulong Partition, ulong Offset) : IComparable<HistoryKey>
 {
@@ -50,8 +55,9 @@ public readonly record struct HistoryKey(ulong Scope, ulong Partition, ulong Off
     }
 
     /// <remarks>
-    /// A client could search for digests that collide in a hash table. The runtime's string hash prevents that, because
-    /// each process seeds it randomly. It differs between members, so it must not affect any result.
+    /// Clients choose the idempotency keys. With a predictable hash code, a client could pick many keys that fall into
+    /// one bucket of a hash table, and make every lookup slow. The runtime's string hash prevents that, because each
+    /// process seeds it randomly. The hash code therefore differs between members, and must not affect any result.
     /// </remarks>
     public override int GetHashCode()
     {
@@ -62,12 +68,17 @@ public readonly record struct HistoryKey(ulong Scope, ulong Partition, ulong Off
 
 /// <summary>One record or key of the history.</summary>
 /// <param name="Stamp">
-/// Decides when the item is deleted, as <see cref="HistoryRetention"/> describes. It is never negative.
+/// The value that decides when the item is deleted. It is never negative. For an expiring key, it is the cluster time
+/// at which the key expires. Any other item is deleted when the watermark of its scope rises above the stamp. See
+/// <see cref="HistoryRetention"/>.
 /// </param>
 /// <param name="Value">The bytes that the item's module has stored. They never change.</param>
 public readonly record struct HistoryItem(HistoryKey Key, long Stamp, ReadOnlyMemory<byte> Value)
 {
-    /// <summary>Returns the value in an array of its own, so that a slow client cannot keep a tail in memory.</summary>
+    /// <summary>
+    /// Returns the value in an array of its own. A value from the tail is a slice of a large shared block. A reply that
+    /// waits for a slow client would otherwise keep that whole block in memory.
+    /// </summary>
     internal ReadOnlyMemory<byte> DetachValue() =>
         MemoryMarshal.TryGetArray(Value, out var bytes) && bytes.Count == bytes.Array?.Length ? Value : Value.ToArray();
 

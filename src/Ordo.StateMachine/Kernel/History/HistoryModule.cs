@@ -7,16 +7,30 @@ namespace Ordo.StateMachine;
 
 /// <summary>Stores the records, keys and messages that are too many for memory, on behalf of other modules.</summary>
 /// <remarks>
-/// <para>The items of one resource form a <em>scope</em>, which modules address by a name that is unique among all
-/// modules. A scope holds expiring keys, or messages and their index, or records and permanent keys.</para>
-/// <para>The working state has only the totals of the items, and the limits below which they are deleted. Quotas,
-/// hashes and results follow from those alone, so they do not depend on when a store reclaims space. Every read can
-/// throw <see cref="HistoryReadException"/>.</para>
+/// <para>
+/// The items of one resource, such as a sequence or a topic, form a <em>scope</em>. Modules address a scope by a name
+/// that is unique among all modules. A scope holds expiring keys, or messages and their index, or records and permanent
+/// keys.
+/// </para>
+/// <para>
+/// Items are deleted in bulk. Each item has a number called its <em>stamp</em>, and each scope has a
+/// <em>watermark</em>. Raising the watermark deletes all items with lower stamps. For example, the stamp of a message
+/// is the first offset of its group of messages, and trimming the topic raises the watermark.
+/// </para>
+/// <para>
+/// The working state does not contain the items. It has only the watermarks, and a <em>bucket</em> with the count, size
+/// and hash of each group of items that are deleted together. Quotas, hashes and results follow from those alone, so
+/// they do not depend on when a store removes deleted items from its files. Every read can throw
+/// <see cref="HistoryReadException"/>.
+/// </para>
 /// </remarks>
 internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, CoreModule core, QuotaTable quotas)
     : StateModule
 {
-    /// <summary>An expired key counts against its quota for at most this fraction of its retention.</summary>
+    /// <summary>
+    /// Keys are counted in buckets by their time of expiry, and stop counting against the quota only when their whole
+    /// bucket has expired. A bucket spans at most an eighth of the retention time, which limits that delay.
+    /// </summary>
     private const int MinBucketsPerRetention = 8;
 
     private readonly StoredRow<LastScopeRow> _lastScope = new(tracker, default);
@@ -38,7 +52,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     public long? NextExpiryAtMs => _bucketsByExpiry.Count > 0 ? _bucketsByExpiry.Min.Stamp : null;
 
     /// <summary>Adds a record at an offset that has none. The caller must have checked the quota.</summary>
-    /// <param name="stamp">What <see cref="Trim"/> compares. It must not decrease within a partition.</param>
+    /// <param name="stamp">
+    /// The record is deleted when <see cref="Trim"/> raises the watermark above this value. Within a partition, a
+    /// record at a higher offset must not have a lower stamp, so that trimming removes records only from the start.
+    /// </param>
     public void AddRecord(
         string scope,
         ulong partition,
@@ -53,7 +70,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     }
 
     /// <summary>Appends messages. The caller must have checked the quota.</summary>
-    /// <param name="stamp">The lowest offset of the messages that are deleted together with these.</param>
+    /// <param name="stamp">
+    /// Messages are deleted from the history in groups. This is the first offset of the group to which these messages
+    /// belong.
+    /// </param>
     /// <param name="values">Where each message is in <paramref name="buffer"/>.</param>
     public void AddMessages(
         string scope,
@@ -101,7 +121,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
     }
 
-    /// <summary>Adds a key that <see cref="FindPermanentKey"/> does not find, with the stamp of its record.</summary>
+    /// <summary>
+    /// Adds an idempotency key that does not expire. The key must not exist yet. Pass the stamp of the record that the
+    /// key refers to, so that both are deleted together.
+    /// </summary>
     public void AddPermanentKey(string scope, KeyDigest digest, long stamp, ReadOnlyMemory<byte> value, ulong owner)
     {
         var key = ToKey(GetOrCreateScope(scope), digest);
@@ -137,7 +160,11 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         return expiresAtMs;
     }
 
-    /// <summary>Looks up at most 64 expiring keys. A key whose bit is clear in the result is certainly new.</summary>
+    /// <summary>
+    /// Checks up to 64 expiring keys at once. If bit i of the result is clear, the key at index i is certainly new. If
+    /// it is set, the key was stored once but may have expired, so the caller must check it with
+    /// <see cref="FindExpiringKey"/>.
+    /// </summary>
     public ulong FindPossiblyKnownKeys(string scope, ReadOnlySpan<KeyDigest> digests)
     {
         if (!_scopes.TryGetValue(scope, out var row))
@@ -192,7 +219,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
     }
 
-    /// <summary>Deletes all items of a scope whose stamps are below a watermark. None may be added later.</summary>
+    /// <summary>
+    /// Deletes all items of a scope whose stamps are below a watermark. The caller must not add an item with such a
+    /// stamp afterward, because it would count as deleted.
+    /// </summary>
     public void Trim(string scope, long watermark)
     {
         if (_scopes.TryGetValue(scope, out var row) && watermark > row.Watermark)
@@ -264,9 +294,12 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
             );
         }
 
-        // The totals of a bucket still include its expired keys, which a store may have dropped. Only the keys and
-        // buckets after the last such bucket of a scope can be compared. No bucket has keys on both sides of that
-        // limit, because the periods of two buckets are either nested or disjoint.
+        // A bucket's totals include all its keys until the whole bucket expires, but the store may already have dropped
+        // the keys that have expired. Such a bucket cannot be compared. For each scope, skip everything up to the end
+        // of the last such bucket.
+        //
+        // This limit never splits a bucket. The time span of each bucket is a power of two and starts at a multiple of
+        // its length, so two spans are either nested or disjoint.
         bool IsCompared(ulong scope, long stamp) =>
             !comparedAfterByScope.TryGetValue(scope, out var limit) || stamp > limit;
     }
@@ -318,7 +351,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
 
     public override bool AreLoadedRecordsConsistent() => _scopeNames.Keys.All(HasBuckets);
 
-    /// <remarks>A power of two keeps the buckets few, even if the retention changes often.</remarks>
+    /// <summary>
+    /// Returns the time span of the buckets for a retention time. It is rounded down to a power of two, so that similar
+    /// retention times share their buckets. Otherwise, each change of the retention would create new ones.
+    /// </summary>
     private static long GetBucketMs(long retentionMs) => 1L << (int)long.Log2(retentionMs / MinBucketsPerRetention);
 
     private static HistoryKey ToKey(ulong scope, KeyDigest digest) =>
@@ -328,8 +364,9 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         new($"The history lacks offset {offset} of '{scope}'.");
 
     /// <remarks>
-    /// A bucket does not store the length of its period. That length is a power of two that divides the bucket's end,
-    /// so this method assumes the longest possible one.
+    /// A bucket stores when its time span ends, but not when it begins. The length of the span is a power of two that
+    /// divides the end. This method assumes the longest such length, so it can return true too early, but never too
+    /// late.
     /// </remarks>
     private bool MayHaveExpiredKeys(UsageBucket bucket)
     {
@@ -348,7 +385,8 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
             return null;
         }
 
-        // A store rules out most new keys with the filters in its memory.
+        // A lookup that finds nothing is not counted as a disk read. A store can rule out most unknown keys with the
+        // filters that it keeps in memory.
         tracker.Work.CountRecords(1);
         if (Layers.Reader.Find(table, ToKey(row.Id, digest)) is not { } item)
         {
@@ -431,7 +469,10 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
     }
 
-    /// <remarks>The count of a view would visit all of its elements.</remarks>
+    /// <remarks>
+    /// This reads <c>Min</c> instead of <c>Count</c>, because counting a view of a sorted set visits all of its
+    /// elements.
+    /// </remarks>
     private bool HasBuckets(ulong scope) => GetBuckets(scope).Min != default;
 
     private SortedSet<BucketId> GetBuckets(ulong scope) =>

@@ -3,10 +3,14 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Says which items of the history were deleted at one log position. Any thread may use it.</summary>
+/// <summary>
+/// Describes which items of the history had been deleted at one log position. A store uses it to decide which items it
+/// may remove from its files. Any thread may use it.
+/// </summary>
 /// <remarks>
-/// An item is deleted with its scope, or when the scope's watermark passes the item's stamp. The stamp of an expiring
-/// key is the cluster time at which it expires. None of this is ever undone, so an outdated retention is safe to use.
+/// An item is deleted with its scope, or when the scope's watermark rises above the item's stamp. An expiring key is
+/// also deleted when the cluster time reaches its stamp. A deletion is never undone. An outdated instance is therefore
+/// safe to use, because it can only keep too much.
 /// </remarks>
 public sealed class HistoryRetention
 {
@@ -16,7 +20,10 @@ public sealed class HistoryRetention
     /// <summary>The lowest retained stamp of each scope that exists.</summary>
     public IReadOnlyDictionary<ulong, long> WatermarksByScope { get; init; } = new Dictionary<ulong, long>();
 
-    /// <summary>The newest scope. Higher ones are created later, so their items are retained.</summary>
+    /// <summary>
+    /// The ID of the newest scope. A scope that is missing from <see cref="WatermarksByScope"/> was deleted if its ID
+    /// is at most this value. A higher ID belongs to a scope that was created later, so its items are retained.
+    /// </summary>
     public ulong LastScope { get; init; }
 
     public long ClusterTimeMs { get; init; }

@@ -22,7 +22,10 @@ internal readonly record struct LastScopeRow(ulong Id) : IStateRecord
     }
 }
 
-/// <summary>The history of one resource. It exists only while it has buckets, whose charges cover its memory.</summary>
+/// <summary>
+/// The record of one scope, which holds the history of one resource. It counts against no quota itself. It exists only
+/// while the scope has buckets, and the memory that is charged for those also covers this record.
+/// </summary>
 /// <param name="Watermark">The lowest stamp that is retained.</param>
 internal readonly record struct ScopeRow(ulong Id, string Name, long Watermark) : IStateRecord
 {
@@ -40,7 +43,10 @@ internal readonly record struct ScopeRow(ulong Id, string Name, long Watermark) 
     }
 }
 
-/// <param name="Stamp">No item of the bucket has a higher stamp.</param>
+/// <param name="Stamp">
+/// The highest stamp that an item of the bucket can have. For expiring keys, it is the end of the bucket's time span.
+/// Other items have exactly this stamp.
+/// </param>
 internal readonly record struct BucketId(ulong Scope, long Stamp, ulong OwnerUserId) : IComparable<BucketId>
 {
     public int CompareTo(BucketId other) =>
@@ -75,7 +81,10 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
             _ => QuotaResource.Registers,
         };
 
-    /// <summary>Returns the usage of a bucket with these items. Adding them to any bucket needs no more.</summary>
+    /// <summary>
+    /// Returns the usage of a new bucket with these items. Adding the items to an existing bucket costs less, so the
+    /// result is a safe upper bound for a quota check.
+    /// </summary>
     public static QuotaUsage GetUsage(HistoryCounts counts, long valueBytes)
     {
         var keyCount = counts.PermanentKeys + counts.ExpiringKeys;

@@ -11,7 +11,10 @@ public sealed class LayeredHistory(IHistoryReader newer, IHistoryReader older) :
     public ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys) =>
         newer.FindPresent(table, keys) | older.FindPresent(table, keys);
 
-    /// <remarks>Messages are only appended, so a reader at the end of a topic never needs the older part.</remarks>
+    /// <remarks>
+    /// Messages are only appended. If the newer part has the first requested message, it also has all later ones. A
+    /// consumer that reads the end of a topic therefore does not touch the disk.
+    /// </remarks>
     public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
         table == HistoryTable.Messages && !isDescending && newer.Find(table, start) is not null
             ? newer.Scan(table, start, isDescending)

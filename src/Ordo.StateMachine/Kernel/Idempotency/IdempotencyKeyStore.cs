@@ -39,8 +39,11 @@ internal sealed class IdempotencyKeyStore(HistoryModule history, QuotaTable quot
             : throw new HistoryReadException($"An idempotency key of '{scope}' is malformed.");
     }
 
-    /// <summary>Removes the keys that <see cref="Find"/> finds, and later copies of a key, from up to 64 keys.</summary>
-    /// <returns>The original indexes of the remaining keys, as bits.</returns>
+    /// <summary>
+    /// Reduces a list of up to 64 keys to the new ones. It removes each key that is already stored, and each repetition
+    /// of a key within the list.
+    /// </summary>
+    /// <returns>A bit mask, in which bit i is set if the key that was at index i remains.</returns>
     public ulong KeepNew(string scope, ref Span<KeyDigest> keys, long timeMs)
     {
         var possiblyKnown = history.FindPossiblyKnownKeys(scope, keys);
@@ -59,8 +62,13 @@ internal sealed class IdempotencyKeyStore(HistoryModule history, QuotaTable quot
         return kept;
     }
 
-    /// <summary>Adds different keys that <see cref="Find"/> does not find, and returns when they expire.</summary>
-    /// <param name="step">What each key adds to the <paramref name="first"/> of the previous one.</param>
+    /// <summary>
+    /// Stores keys, and returns the cluster time at which they expire. The keys must be distinct and not stored yet.
+    /// </summary>
+    /// <param name="step">
+    /// The distance between the IDs of consecutive keys. For example, if <paramref name="first"/> is 10 and the step is
+    /// 5, the keys get 10, 15, 20 and so on.
+    /// </param>
     public long Add(
         string scope,
         ReadOnlySpan<KeyDigest> keys,

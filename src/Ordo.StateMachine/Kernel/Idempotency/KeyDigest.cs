@@ -36,7 +36,10 @@ internal readonly record struct KeyDigest(UInt128 Value)
     public static KeyDigest? Of(string key) => Of(Encoding.UTF8.GetBytes(key));
 
     /// <summary>Writes the key of a command, followed by its digest unless the key is null.</summary>
-    /// <remarks>SHA-256 takes about as long as issuing an ID, so only the proposing member computes it.</remarks>
+    /// <remarks>
+    /// Computing SHA-256 takes about as long as issuing an ID. The member that proposes the command therefore computes
+    /// the digest once and puts it in the log, so that the members need not compute it when they apply the command.
+    /// </remarks>
     public static void WriteKey(ByteWriter writer, string? key)
     {
         key ??= "";

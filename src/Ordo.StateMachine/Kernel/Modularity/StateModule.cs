@@ -51,12 +51,16 @@ internal abstract class StateModule
     /// </remarks>
     public virtual AuditRecord? DescribeChange(Command command, CommandContext context) => null;
 
-    /// <summary>Returns when a command that has an audit record is rejected for lack of disk space.</summary>
+    /// <summary>
+    /// Returns how full the disk budget may be before this command is rejected for lack of space for its audit record.
+    /// </summary>
     public virtual AuditLimit GetAuditLimit(Command command) => AuditLimit.Early;
 
-    /// <summary>Returns the result of a command that is not executed, because its audit record does not fit.</summary>
-    public virtual CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) =>
-        rejection;
+    /// <summary>
+    /// Called instead of the command's handler if the audit record does not fit. Returns the result for the client.
+    /// Override this method if even a rejected command must update the module's state.
+    /// </summary>
+    public virtual CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) => rejection;
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>

@@ -27,19 +27,34 @@ public readonly record struct Budget(BudgetKind Kind, long Bytes, long UsedBytes
     /// <summary>How full a budget is when messages, nodes and the keys of plain IDs are rejected.</summary>
     public const int EarlyLimitPercent = 80;
 
-    /// <summary>How full a budget is when a new session or response must evict another or wait.</summary>
+    /// <summary>
+    /// How full a budget is when new sessions and stored responses no longer fit. A new one then evicts an old session,
+    /// or its request is rejected until there is space.
+    /// </summary>
     public const int SessionLimitPercent = 90;
 
-    /// <summary>How full a budget is when only its margin is left.</summary>
+    /// <summary>
+    /// How full a budget is when new sequences, document numbers, leases and locks are rejected. Only the margin is
+    /// left then.
+    /// </summary>
     public const int LimitPercent = 95;
 
-    /// <summary>The limit of the records that may use the margin.</summary>
+    /// <summary>
+    /// How full a budget is when even the records that may use the margin, such as voids, are rejected.
+    /// </summary>
     public const int MarginLimitPercent = 100;
 
     /// <summary>The smallest budget that a new member must support, in bytes.</summary>
     /// <remarks>
-    /// A new voter may lower the budget as long as that causes no warning. A member that is as large as the others can
-    /// always join. The last percent is ignored, because equal machines report slightly different sizes.
+    /// <para>
+    /// A new voter that supports less than the current budget lowers the budget for the whole cluster. That is allowed
+    /// if the existing data stays within <see cref="WarningPercent"/> of the lower budget. For example, 700 MiB of data
+    /// require 1,000 MiB.
+    /// </para>
+    /// <para>
+    /// The requirement never exceeds 99% of the current budget, so a member that is as large as the others can always
+    /// join. The missing percent allows for equal machines that report slightly different sizes.
+    /// </para>
     /// </remarks>
     public long RequiredBytes => Math.Min(UsedBytes * 100 / WarningPercent, Bytes * 99 / 100);
 

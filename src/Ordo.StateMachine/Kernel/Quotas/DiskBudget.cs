@@ -11,7 +11,8 @@ public static class DiskBudget
 
     /// <summary>Returns the default budget for a volume. Both sizes are in bytes.</summary>
     /// <remarks>
-    /// A compaction and a snapshot transfer can each need another copy of the history. The last quarter is for the log.
+    /// The budget is a quarter of the volume. A compaction and a snapshot transfer can each need another copy of the
+    /// history, which takes two more quarters. The last quarter is for the log.
     /// </remarks>
     public static long FromVolumeSize(long volumeBytes) => Math.Min(volumeBytes / 4, MaxBytes);
 

@@ -1,7 +1,10 @@
 namespace Ordo.StateMachine;
 
 /// <summary>Read-only access to the budgets, the limits on numbers of records, and the usage.</summary>
-/// <remarks>Wherever a user is null, it stands for the owner of the data that no user has created.</remarks>
+/// <remarks>
+/// Pass null as the user to get the usage of the data that has no owner, such as data from before the cluster had
+/// users.
+/// </remarks>
 public interface IQuotasView
 {
     /// <summary>The <see cref="MemoryBudget"/>.</summary>

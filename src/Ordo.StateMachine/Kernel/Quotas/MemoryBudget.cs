@@ -29,8 +29,9 @@ public static class MemoryBudget
 
     /// <summary>Returns the largest budget whose data fits on a member's volume. Both sizes are in bytes.</summary>
     /// <remarks>
-    /// The volume holds the last snapshot, the log since then, and the snapshot that replaces both. A volume so small
-    /// that it allows less than 64 MiB suits only tests, which may fill it on purpose.
+    /// The budget is a third of the volume, which must hold the last snapshot, the log since then, and the snapshot
+    /// that replaces both. The result is at least 64 MiB. Only tests use a volume that is too small for that, and they
+    /// may want to fill it.
     /// </remarks>
     public static long FromVolumeSize(long volumeBytes) => Math.Max(volumeBytes / 3, 64 * MiB);
 

@@ -7,8 +7,9 @@ namespace Ordo.StateMachine;
 /// The lowest request number for which the client still needs a response. The session discards all earlier responses.
 /// </param>
 /// <param name="Nonce">
-/// A random number that the client keeps for all attempts of the request. Copies of a process share their session and
-/// request numbers, so only the nonce distinguishes their requests from a retry.
+/// A random number that the client keeps for all attempts of the request. If a client process is cloned, for example
+/// with its virtual machine, both copies use the same session and request numbers. Without the nonce, the request of
+/// one copy would look like a retry of the other's, and both would get the same IDs.
 /// </param>
 public readonly record struct SessionRequestId(
     ulong SessionId,

@@ -9,9 +9,15 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed partial class SessionTable
 {
-    /// <summary>If a new session does not fit, evicts the longest idle session of the user who has the most.</summary>
+    /// <summary>
+    /// Makes room for a new session if it would exceed a quota. The least recently used session of the user who has the
+    /// most sessions is evicted. If the sender has exceeded its own limit, one of the sender's sessions is evicted
+    /// instead.
+    /// </summary>
     /// <remarks>
-    /// One eviction is enough even far above a limit, because the command then does not increase the usage.
+    /// One eviction is enough even if the usage is far above the limit. The new session only takes the place of the
+    /// evicted one, so the usage does not grow. Nothing is evicted for a sender that holds less than
+    /// <see cref="StateLimits.GuaranteedSessionBytesPerUser"/>.
     /// </remarks>
     private void FreeSpaceForSession(CommandContext context)
     {
@@ -25,8 +31,9 @@ internal sealed partial class SessionTable
             return;
         }
 
-        // The sessions of other users cannot free space below a limit that an admin has set for the sender. Otherwise,
-        // the user's ID breaks a tie, so that all members choose the same session.
+        // If the sender has exceeded the limit that an admin has set for it, only evicting one of its own sessions
+        // helps. Otherwise, choose the user with the most sessions. The user's ID breaks a tie, so that all members
+        // choose the same one.
         var owner =
             rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User
                 ? sender
@@ -34,7 +41,11 @@ internal sealed partial class SessionTable
         Remove(owner.LeastRecentlyUsed!);
     }
 
-    /// <summary>Returns a rejection if a new request must wait for space or for an earlier request.</summary>
+    /// <summary>
+    /// Returns a rejection if there is no space to store the response of a new request. The session's later requests
+    /// are then rejected too, until the client has retried that request successfully or given it up. This keeps them in
+    /// order.
+    /// </summary>
     private CommandResult? Throttle(Session session, ulong number, CommandContext context)
     {
         var throttledNumber = session.Row.ThrottledRequestNumber;
@@ -54,7 +65,10 @@ internal sealed partial class SessionTable
         return rejection;
     }
 
-    /// <summary>Evicts idle sessions that store responses. Returns a rejection if that frees too little.</summary>
+    /// <summary>
+    /// Makes room for a response by evicting the same user's idle sessions that still store responses. Returns a
+    /// rejection if that frees too little.
+    /// </summary>
     private CommandResult? FreeSpaceForResponse(Session session, ulong number, CommandContext context)
     {
         // The size of the response is not known before the command runs. The stored responses can therefore exceed
@@ -69,8 +83,9 @@ internal sealed partial class SessionTable
         {
             if (remainingEvictions == 0 || FindIdleResponseHolder(owner, context.ClusterTimeMs) is not { } idle)
             {
-                // The oldest request of a session has a higher limit. Each client can then still complete one
-                // request at a time while a burst fills the quota.
+                // Nothing more can be evicted. If the session stores responses to earlier requests, the client can free
+                // space by acknowledging them, so reject this request. Otherwise, check it against a higher limit. Each
+                // client can then still complete one request at a time while a burst fills the quota.
                 var bytesOnly = needed with { RecordCount = 0 };
                 return session.HasResponseBelow(number)
                     ? rejection

@@ -150,7 +150,10 @@ internal sealed partial class SessionTable(
         return rejection == CommandStatus.None ? session : null;
     }
 
-    /// <summary>Stores the result of a request, unless its own command has made the result unreachable.</summary>
+    /// <summary>
+    /// Stores the result of a request for its retries. Nothing is stored if no retry could get the result. That happens
+    /// if the command itself has ended the session, or has acknowledged its own request number.
+    /// </summary>
     internal void StoreResult(Session session, ulong number, ulong digest, in CommandResult result)
     {
         if (session.LruNode is not null && number >= session.Row.LowestPendingRequestNumber)
@@ -315,7 +318,8 @@ internal sealed partial class SessionTable(
             LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
         };
 
-        // Usually only the first request of a batch changes the row.
+        // Skip the update if nothing has changed. This is common in a batch, whose requests have the same cluster time
+        // and usually the same lowest pending number.
         if (row != session.Row)
         {
             session.Update(row);

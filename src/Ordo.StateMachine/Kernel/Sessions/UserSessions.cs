@@ -31,7 +31,10 @@ internal sealed class UserSessions
         }
     }
 
-    /// <summary>Records a new response. No other session with responses may have been used after this one.</summary>
+    /// <summary>
+    /// Records a new response. The session must be the most recently used one among those that store responses, because
+    /// it is moved to the end of that list.
+    /// </summary>
     public void OnResponseStored(Session session, long bytes)
     {
         ResponseBytes += bytes;

@@ -38,7 +38,10 @@ internal sealed class RecordTracker
 
     public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
 
-    /// <summary>Creates a tracker for the records of one resource, which can be removed together.</summary>
+    /// <summary>
+    /// Creates a tracker for the records of one resource. It keeps separate totals of their hashes and charges, so that
+    /// <see cref="DeleteScope"/> can subtract all of the records at once.
+    /// </summary>
     /// <remarks>Scopes do not nest.</remarks>
     public RecordTracker CreateScope(ulong hashSeed) => new(_totals, new Scope(), hashSeed);
 
@@ -137,7 +140,10 @@ internal sealed class RecordTracker
     {
         private Dictionary<(QuotaResource Resource, ulong Owner), Charge>? _settled;
 
-        /// <summary>The sum of the latest charges. It saves lookups until the resource or owner changes.</summary>
+        /// <summary>
+        /// The sum of the latest charges, which all have the same resource and owner. It is moved to the dictionary
+        /// only when a charge for another resource or owner arrives, so most charges need no lookup.
+        /// </summary>
         private QuotaUsage _recentUsage;
         private (QuotaResource Resource, ulong Owner) _recentKey;
 
@@ -154,7 +160,10 @@ internal sealed class RecordTracker
             _recentUsage = _recentUsage.Plus(usage);
         }
 
-        /// <summary>Returns the nonzero totals, which do not depend on the order of the charges.</summary>
+        /// <summary>
+        /// Returns the total for each resource and owner. Totals of zero are left out, so the result is the same
+        /// whichever records were added and removed on the way.
+        /// </summary>
         public Charge[] CopyCharges()
         {
             Settle();

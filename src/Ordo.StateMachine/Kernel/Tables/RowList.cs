@@ -3,7 +3,10 @@ using System.Collections.Generic;
 namespace Ordo.StateMachine;
 
 /// <summary>A table of rows in insertion order. Other indexes can refer to its nodes.</summary>
-/// <remarks>Use the inherited members only to read. <c>ModuleIsolationTests</c> checks this.</remarks>
+/// <remarks>
+/// Use the inherited members only to read. A change through them would bypass the tracker, and the content hash would
+/// be wrong. <c>ModuleIsolationTests</c> checks this.
+/// </remarks>
 internal sealed class RowList<TRow>(RecordTracker tracker) : LinkedList<TRow>
     where TRow : struct, IStateRecord
 {

@@ -47,7 +47,10 @@ internal sealed class SortedNameMap<T>
     }
 
     /// <summary>Returns the values whose names follow <paramref name="after"/>, in ordinal order.</summary>
-    /// <remarks>U+0000 and U+FFFF serve as bounds, because no valid name contains them.</remarks>
+    /// <remarks>
+    /// The range starts at the given name followed by U+0000, which is the smallest text that sorts after that name. It
+    /// ends at U+FFFF, which sorts after every valid name.
+    /// </remarks>
     public IEnumerable<T> EnumerateAfter(string after) =>
         string.CompareOrdinal(after, "\uFFFF") < 0
             ? _sortedNames.GetViewBetween(after + '\0', "\uFFFF").Select(name => _byName[name])

@@ -34,9 +34,13 @@ public sealed record AdvanceSequenceCommand(string Name, string AfterNumber, str
 }
 
 /// <summary>
-/// Lets a suspended sequence issue numbers again, in all periods and series. If the sequence is active, only used
-/// numbers have an effect, so the command can be repeated. On success, the payload is <see cref="ResumeOutcome"/>.
+/// Lets a suspended sequence issue numbers again, in all periods and series. On success, the payload is
+/// <see cref="ResumeOutcome"/>.
 /// </summary>
+/// <remarks>
+/// The command is safe to repeat. If the sequence has already resumed, a list of used numbers can still raise its
+/// counters, but no IDs are skipped a second time.
+/// </remarks>
 public sealed record ResumeSequenceCommand(string Name, ResumeEvidence Evidence) : Command
 {
     public override string TargetName => Name;
@@ -57,9 +61,13 @@ public sealed record ResumeSequenceCommand(string Name, ResumeEvidence Evidence)
 }
 
 /// <summary>
-/// Lets new sequences start active again. The command is rejected while any sequence is suspended. On success, the
-/// payload is <see cref="ResumeOutcome"/>.
+/// Ends the suspension of new names, so that sequences that are created from now on can issue numbers at once. The
+/// command is rejected while any sequence is suspended. On success, the payload is <see cref="ResumeOutcome"/>.
 /// </summary>
+/// <remarks>
+/// After a restore, a new sequence starts suspended. A sequence with the same name may have been created after the
+/// backup, and may have issued numbers.
+/// </remarks>
 public sealed record ResumeNewNamesCommand : Command
 {
     internal static CommandDefinition<ResumeNewNamesCommand> Definition { get; } =

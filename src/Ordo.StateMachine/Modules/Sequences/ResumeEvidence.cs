@@ -42,7 +42,10 @@ public abstract record ResumeEvidence
         }
     }
 
-    /// <summary>These are the highest used numbers of all periods and series.</summary>
+    /// <summary>
+    /// The operator lists the numbers that are in use. The list must include the highest one of each period and series.
+    /// Each counter then continues after its highest number.
+    /// </summary>
     /// <param name="Numbers">Formatted numbers, or decimal IDs if the sequence has no format.</param>
     /// <param name="HasMore">
     /// Whether the list continues in another command. If so, this command raises counters but does not resume.
@@ -67,16 +70,26 @@ public abstract record ResumeEvidence
         }
     }
 
-    /// <summary>The sequence has never issued a number.</summary>
+    /// <summary>
+    /// The operator states that the sequence has never issued a number. A suspended sequence rejects this if its own
+    /// counter shows otherwise.
+    /// </summary>
     public sealed record NoNumbers : ResumeEvidence
     {
         internal override void WriteTo(ByteWriter writer) => writer.WriteByte((byte)Kind.NoNumbers);
     }
 
-    /// <summary>A list of used numbers that is complete for the whole cluster does not mention the sequence.</summary>
+    /// <summary>
+    /// The operator has a list of used numbers that is complete for the whole cluster, and the sequence is not in it.
+    /// The sequence then continues where the backup ends. <c>ordo seq resume --all</c> sends this for each suspended
+    /// sequence that is missing from the file.
+    /// </summary>
     /// <param name="SkipCount">
-    /// How many IDs to skip as a margin. A sequence without a format requires it, and one with a format ignores it.
-    /// A sequence that has resumed rejects a larger margin than it has skipped.
+    /// How many IDs to skip, in case the sequence has issued some after the backup. For example, if the backup ends at
+    /// ID 40 and the count is 1,000, the next ID is 1,041. A sequence without a format requires a count, even if it is
+    /// 0. A sequence with a format ignores it, because document numbers must have no gaps. IDs are skipped only when
+    /// the suspension ends. Repeating the command with a larger count is rejected, so that the operator does not
+    /// wrongly assume that more IDs were skipped.
     /// </param>
     public sealed record Omitted(long? SkipCount) : ResumeEvidence
     {

@@ -5,9 +5,15 @@ using System.Globalization;
 
 namespace Ordo.StateMachine;
 
-// This file suspends sequences after a restore, raises their counters, and resumes them. New names stay suspended for
-// as long as any sequence is, so deleting and recreating a sequence does not end its suspension. A rejected command
-// changes nothing.
+// This file suspends sequences after a restore, raises their counters, and resumes them. A rejected command changes
+// nothing.
+//
+// A backup lacks the numbers that were issued after it was taken. For example, it may end at ID 40 although 42 is in
+// use. A restore therefore suspends every sequence until an operator states which numbers are in use.
+//
+// The backup also lacks the sequences that were created after it, so a restore suspends "new names" too. This means
+// that a sequence that is created now starts suspended. New names can resume only after all sequences have, so deleting
+// and recreating a sequence does not end its suspension.
 internal sealed partial class SequenceTable
 {
     private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Tracker);
@@ -27,7 +33,8 @@ internal sealed partial class SequenceTable
             SetSuspension(sequence, Suspend(sequence.Row.IsSuspended), margin: null);
         }
 
-        // A deleted sequence may have been continued after the backup, so its next ID is no longer known.
+        // A sequence that is deleted in the backup may have been created again later, and may have issued more IDs. The
+        // next ID in its tombstone is therefore no longer a safe place to continue.
         foreach (var tombstone in _tombstones.Rows)
         {
             _tombstones.Set(tombstone with { NextId = null });
@@ -69,7 +76,10 @@ internal sealed partial class SequenceTable
             );
     }
 
-    /// <summary>Returns a sequence as it would be created now. It does not belong to the state.</summary>
+    /// <summary>
+    /// Returns a temporary sequence as it would be created now, without adding it to the state. A preview uses it to
+    /// check the numbers of a sequence that does not exist yet.
+    /// </summary>
     internal Sequence Draft(RecordTracker scratch, string name, long start, long step)
     {
         var row = SequenceState.Create(name, start, step, IdempotencyKeyRules.DefaultRetentionMs);
@@ -152,7 +162,11 @@ internal sealed partial class SequenceTable
         return result;
     }
 
-    /// <summary>Computes the row after evidence without numbers, or returns a rejection.</summary>
+    /// <summary>
+    /// Checks a statement that lists no numbers, which is <see cref="ResumeEvidence.NoNumbers"/> or
+    /// <see cref="ResumeEvidence.Omitted"/>. Returns a rejection, or null if the statement is accepted. In that case,
+    /// <paramref name="raised"/> is the sequence's row after skipping any requested IDs.
+    /// </summary>
     private static CommandResult? CheckStatement(Sequence sequence, ResumeEvidence evidence, out SequenceState raised)
     {
         var row = sequence.Row;
@@ -191,7 +205,10 @@ internal sealed partial class SequenceTable
     private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers) =>
         SkipPastIds(sequence.Row, numbers, out var raised) ?? Raise(sequence, raised);
 
-    /// <summary>Computes the row that continues after the highest of some IDs, or returns a rejection.</summary>
+    /// <summary>
+    /// Computes the row of a sequence without a format that continues after the highest of the given IDs. Returns the
+    /// rejection of the first invalid ID, or null if all are valid.
+    /// </summary>
     private CommandResult? SkipPastIds(in SequenceState row, IReadOnlyList<string> numbers, out SequenceState raised)
     {
         List<NumberRejection> rejections = [];
@@ -199,7 +216,10 @@ internal sealed partial class SequenceTable
         return rejections is [var first, ..] ? first.Result : null;
     }
 
-    /// <summary>Returns the highest ID after which the sequence can continue, and lists the invalid numbers.</summary>
+    /// <summary>
+    /// Returns the highest valid ID among the numbers, or null if there is none. A number is added to the rejections if
+    /// it is not an ID, or if it is so high that the sequence could not continue after it.
+    /// </summary>
     private long? FindHighestId(in SequenceState row, IReadOnlyList<string> numbers, List<NumberRejection> rejections)
     {
         services.Work.CountScan(numbers.Count);

@@ -98,7 +98,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CreateSuccessResult(sequence.Row.Step, first, request.IdCount, expiresAtMs);
     }
 
-    /// <summary>Issues an ID for each new key, or no ID at all if the sequence cannot serve all of them.</summary>
+    /// <summary>
+    /// Issues one ID for each key that is new. If the sequence cannot serve all of them, for example because it is
+    /// suspended, the command issues nothing but still succeeds. The result says which keys got an ID.
+    /// </summary>
     private CommandResult AllocateIdsForKeys(in EncodedCommand command, CommandContext context)
     {
         Span<KeyDigest> buffer = stackalloc KeyDigest[NextIdsForKeysCommand.MaxKeys];
@@ -181,7 +184,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         rejection = default;
         if (sequence is null && createIfMissing && FindTombstone(Encoding.ASCII.GetString(name)) is { } tombstone)
         {
-            // This comes before the suspension, because the sequence must be created before it can resume.
+            // Report the deletion even if new names are suspended. An operator must create a deleted sequence again
+            // before it can resume, so this error names the step that comes first.
             rejection = tombstone.ToRejection();
         }
         else if (sequence?.Row.IsSuspended ?? AreNewNamesSuspended)
@@ -367,7 +371,11 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
         SequenceAudit.Describe(command, this);
 
-    /// <remarks>Deleting a plain sequence frees no disk space, because the sequence needs only memory.</remarks>
+    /// <remarks>
+    /// A command that frees disk space must work even if the disk budget is full. Deleting a sequence without a format
+    /// does not get this exception. Such a sequence can exist in memory alone, so a user could create and delete it in
+    /// a loop and fill the disk with audit records. To free the space of its keys, expire them instead.
+    /// </remarks>
     public override AuditLimit GetAuditLimit(Command command) =>
         command switch
         {

@@ -11,17 +11,29 @@ public enum Suspension : byte
     /// <summary>The sequence is active.</summary>
     None = 0,
 
-    /// <summary>The sequence may lack the numbers that were issued after the restored backup.</summary>
+    /// <summary>
+    /// The sequence issues no numbers until an operator resumes it. Its counter does not include any numbers that were
+    /// issued after the backup.
+    /// </summary>
     Suspended = 1,
 
     /// <summary>
-    /// The sequence was already suspended in the backup. It may also lack older numbers, so
-    /// <see cref="ResumeEvidence.Omitted"/> does not resume it.
+    /// The sequence is suspended, and the operator must name it explicitly to resume it.
+    /// <see cref="ResumeEvidence.Omitted"/> is rejected.
     /// </summary>
+    /// <remarks>
+    /// This happens if the backup was taken while the sequence was still suspended after an earlier restore. For
+    /// example, Monday's backup is restored on Wednesday. A new backup is taken before the sequence has resumed, and is
+    /// restored too. That backup is from Wednesday, but its counter is from Monday. An operator who accounts only for
+    /// the numbers since Wednesday would miss those of Tuesday.
+    /// </remarks>
     MustBeNamed = 2,
 }
 
-/// <summary>The state has this record from a restore until new names are resumed.</summary>
+/// <summary>
+/// Records that new names are suspended, which means that a newly created sequence starts suspended. A restore adds
+/// this record, and <see cref="ResumeNewNamesCommand"/> removes it.
+/// </summary>
 /// <param name="Suspension">The suspension with which a new sequence starts.</param>
 /// <param name="BackupTimeMs">See <see cref="ISequencesView.BackupTimeMs"/>.</param>
 internal readonly record struct SuspendedNamesRow(Suspension Suspension, long BackupTimeMs) : IStateRecord

@@ -223,7 +223,7 @@ public sealed class WriteAheadLogTests
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
         // A reused segment file still contains its old records. Here even their record numbers match the new header.
-        // Only the header's segmentNumber, which changes on reuse, shows that the records are stale.
+        // Only the header's segment number, which changes on reuse, shows that the records are stale.
         var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (segmentNumber, records) in new[] { (1UL, 20), (2UL, 0) })
         {
