@@ -118,7 +118,7 @@ public sealed class EtcdLogMachineTests
         }
 
         Assert.True(machine.IsMemberLagging);
-        var firstBatch = (EtcdInput.EntriesCommitted)sequencer.InputsForMember[0];
+        var firstBatch = (EtcdInput.EntriesCommitted)machine.InputsForMember[0];
         machine.HandleRequest(new EtcdRequest.AcknowledgeEntries(firstBatch.Entries[^1].Index));
         Assert.False(machine.IsMemberLagging);
     }

@@ -60,7 +60,8 @@ internal abstract class StateModule
     /// Called instead of the command's handler if the audit record does not fit. Returns the result for the client.
     /// Override this method if even a rejected command must update the module's state.
     /// </summary>
-    public virtual CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) => rejection;
+    public virtual CommandResult RejectUnrecorded(Command command, CommandResult rejection, CommandContext context) =>
+        rejection;
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>
