@@ -24,6 +24,8 @@
       href: aspnet-core.md
     - name: Entity Framework Core
       href: entity-framework-core.md
+    - name: Imports and recovery with EF Core
+      href: entity-framework-core-recovery.md
     - name: Aspire
       href: aspire.md
     - name: DistributedLock provider

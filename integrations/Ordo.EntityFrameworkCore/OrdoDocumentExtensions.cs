@@ -5,7 +5,8 @@ namespace Microsoft.EntityFrameworkCore;
 /// <summary>Inspects, awaits and retries the numbering of entities that have <c>HasOrdoNumber</c>.</summary>
 public static class OrdoDocumentExtensions
 {
-    private static readonly TimeSpan PollDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Selects the documents in one state, for example to show the rejected ones.</summary>
     /// <param name="documents">A query for entities that have <c>HasOrdoNumber</c>.</param>
@@ -15,14 +16,17 @@ public static class OrdoDocumentExtensions
     public static IQueryable<TEntity> WhereNumberState<TEntity>(this IQueryable<TEntity> documents, NumberState state)
         where TEntity : class => documents.Where(entity => EF.Property<NumberState>(entity, Columns.State) == state);
 
-    /// <summary>Selects the numbered documents in the order in which they were stored, to verify a chain.</summary>
+    /// <summary>Selects the numbered documents of a sequence in the order in which they were stored.</summary>
+    /// <remarks>Use it to verify a chain. Each series has its own chain, so filter by the series too.</remarks>
     /// <param name="documents">A query for entities that have <c>HasOrdoNumber</c>.</param>
+    /// <param name="sequence">The name of the sequence.</param>
     /// <typeparam name="TEntity">The entity type.</typeparam>
-    /// <returns>The query. Its order is meaningful within each sequence.</returns>
-    public static IOrderedQueryable<TEntity> InStoredOrder<TEntity>(this IQueryable<TEntity> documents)
+    /// <returns>The query.</returns>
+    public static IOrderedQueryable<TEntity> InStoredOrder<TEntity>(this IQueryable<TEntity> documents, string sequence)
         where TEntity : class =>
         documents
             .WhereNumberState(NumberState.Numbered)
+            .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == sequence)
             .OrderBy(entity => EF.Property<long>(entity, Columns.Timestamp));
 
     /// <summary>Returns the state of a document and its last error, without a query.</summary>
@@ -36,7 +40,7 @@ public static class OrdoDocumentExtensions
         return new NumberStatus
         {
             State = record.Number is null ? record.State : NumberState.Numbered,
-            Sequence = record.Sequence,
+            Sequence = record.IsDraft ? null : record.Sequence,
             IdempotencyKey = record.Key?.ToString(),
             ErrorMessage = record.Error,
         };
@@ -45,8 +49,9 @@ public static class OrdoDocumentExtensions
     /// <summary>Makes the next save submit a rejected document again, for example in a reopened year.</summary>
     /// <remarks>
     /// The save chooses the sequence again, so this also applies a corrected <c>UseSequence</c>. Saving a corrected
-    /// date, series or sequence needs no such call. The call has no effect unless the document is rejected.
-    /// If its number was out of order, this call accepts that number into the chain.
+    /// date, series or sequence needs no such call. If the document's number was out of order, this call accepts
+    /// that number into the chain. The call also submits a document that became final without <c>SaveChanges</c>. It
+    /// has no effect on other documents.
     /// </remarks>
     /// <param name="context">The context.</param>
     /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
@@ -54,7 +59,7 @@ public static class OrdoDocumentExtensions
     public static void RetryNumbering(this DbContext context, object document)
     {
         var entry = GetLoadedEntry(context, document);
-        if (entry.Original.State == NumberState.Rejected)
+        if (entry.Original is { State: NumberState.Rejected } or { IsDraft: true })
         {
             entry.Write(entry.Current with { State = NumberState.Pending });
         }
@@ -92,7 +97,7 @@ public static class OrdoDocumentExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var numberer = OrdoOptionsExtension.GetNumberer(context);
-        var store = numberer.OpenStore(numberer.Settings.GetTenant(context));
+        var store = numberer.OpenStore(numberer.Settings.GetTenantOfTables(context));
         await using var disposal = store.ConfigureAwait(false);
         var batch = await store.LoadBatchAsync(sequence, cancellationToken).ConfigureAwait(false);
         if (batch.Keys is not null)
@@ -104,15 +109,17 @@ public static class OrdoDocumentExtensions
 
         // Changing the batch makes a round conflict that has just read the same documents.
         var now = batch.AdvanceTimestamp(numberer.Timestamps.Now);
-        var documents = await store.LoadPendingAsync(sequence, cancellationToken).ConfigureAwait(false);
+        var (documents, _) = await store.LoadPendingAsync(sequence, cancellationToken).ConfigureAwait(false);
         documents.ForEach(document => document.Write(document.Original.Reject("An operator has rejected it.", now)));
         await store.WriteAsync(cancellationToken).ConfigureAwait(false);
         return documents.Count;
     }
 
     /// <summary>Waits until a committed document has its number.</summary>
-    /// <remarks>While the entity has no number, this method reloads it five times per second.</remarks>
-    /// <param name="context">A context outside a transaction. It tracks the entity if it has to reload it.</param>
+    /// <remarks>
+    /// While the entity has no number, this method reads its row up to five times per second, and updates the entity.
+    /// </remarks>
+    /// <param name="context">A context outside a transaction. It need not track the entity.</param>
     /// <param name="document">An entity without unsaved changes.</param>
     /// <param name="cancellationToken">Ends the wait, which has no other limit. Numbering continues.</param>
     /// <returns>The number.</returns>
@@ -127,6 +134,7 @@ public static class OrdoDocumentExtensions
     )
     {
         var entry = GetEntry(context, document);
+        var delay = FirstPollDelay;
         while (entry.Current.Number is null)
         {
             var hasUnsavedChanges = entry.Entry.State is not (EntityState.Unchanged or EntityState.Detached);
@@ -137,9 +145,8 @@ public static class OrdoDocumentExtensions
                 );
             }
 
-            await entry.Entry.ReloadAsync(cancellationToken).ConfigureAwait(false);
-            var record = entry.Current;
-            if (entry.Entry.State == EntityState.Detached || record.IsDraft)
+            var record = await RefreshAsync(entry, cancellationToken).ConfigureAwait(false);
+            if (record is null or { IsDraft: true })
             {
                 throw new InvalidOperationException(
                     "The document is a draft or is not in the database. Save it as final before you wait."
@@ -153,11 +160,43 @@ public static class OrdoDocumentExtensions
 
             if (record.Number is null)
             {
-                await Task.Delay(PollDelay, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
+                delay = 2 * delay < MaxPollDelay ? 2 * delay : MaxPollDelay;
             }
         }
 
         return entry.Current.Number;
+    }
+
+    /// <summary>
+    /// Copies a final document's row to its entity. Returns its record, or null if the row is missing.
+    /// </summary>
+    /// <remarks>
+    /// The row is loaded into another context, because <c>ReloadAsync</c> of EF Core 10 erases complex collections, and
+    /// fails on an optional complex property.
+    /// </remarks>
+    private static async Task<NumberingRecord?> RefreshAsync(
+        DocumentEntry document,
+        CancellationToken cancellationToken
+    )
+    {
+        var context = document.Entry.Context;
+        var numberer = OrdoOptionsExtension.GetNumberer(context);
+        var store = numberer.OpenStore(numberer.Settings.GetTenantOfTables(context));
+        await using var disposal = store.ConfigureAwait(false);
+        var query = document.Type.QueryRowOf(store.Context, document.Entry).AsTracking();
+        if (await query.SingleOrDefaultAsync(cancellationToken).ConfigureAwait(false) is not { } entity)
+        {
+            return null;
+        }
+
+        var stored = DocumentEntry.TryCreate(store.Context.Entry(entity))!;
+        if (!stored.Original.IsDraft)
+        {
+            RowChange.FromStored(stored).ApplyTo(document);
+        }
+
+        return stored.Original;
     }
 
     private static DocumentEntry GetEntry(DbContext context, object document)

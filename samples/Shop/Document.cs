@@ -29,6 +29,9 @@ internal sealed class Invoice : Document
     /// <summary>Links this invoice to the tenant's previous one. It is stored together with the number.</summary>
     public string? Hash { get; set; }
 
+    /// <summary>All of the shop's names start with <c>shop.</c>, so it needs permissions only on that prefix.</summary>
+    public static string GetSequence(string tenant) => $"shop.{tenant}.invoices";
+
     public string ComputeHash(Invoice? previous)
     {
         object?[] fields = [previous?.Hash, Tenant, OrderId, Number, Date, Customer, Cents];

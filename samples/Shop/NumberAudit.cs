@@ -28,7 +28,7 @@ internal sealed partial class NumberAudit(ShopContext shop, ILogger<NumberAudit>
     }
 
     [LoggerMessage(LogLevel.Warning, "Audit of {Number} in {Sequence}: {Kind}")]
-    private partial void LogDiscrepancy(string number, string sequence, DiscrepancyKind kind);
+    private partial void LogDiscrepancy(string? number, string? sequence, DiscrepancyKind kind);
 
     [LoggerMessage(LogLevel.Error, "The audit has failed. The next one starts in a day.")]
     private partial void LogFailure(Exception error);

@@ -18,6 +18,11 @@ else
 builder.Services.AddOrdoNumbering<ShopContext>(numbering =>
 {
     builder.Configuration.Bind("Numbering", numbering);
+    numbering.UseTenants(
+        getTenant: shop => shop.Tenant,
+        setTenant: (services, name) => services.GetRequiredService<CurrentTenant>().Name = name
+    );
+    numbering.For<Document>().WithTenant(document => document.Tenant).UseReference(document => document.OrderId);
     var yearly = new SequenceOptions
     {
         Format = "INV-{yyyy}-{id:00000}",
@@ -27,19 +32,20 @@ builder.Services.AddOrdoNumbering<ShopContext>(numbering =>
     numbering
         .For<Invoice>()
         .When(invoice => invoice.Date is not null)
-        .UseSequence(invoice => $"{invoice.Tenant}.invoices")
+        .UseSequence(invoice => Invoice.GetSequence(invoice.Tenant))
         .CreateWith(yearly)
         .Chain((invoice, previous) => invoice.Hash = invoice.ComputeHash(previous));
     numbering
         .For<CreditNote>()
-        .UseSequence(note => $"{note.Tenant}.credit-notes")
+        .UseSequence(note => $"shop.{note.Tenant}.credit-notes")
         .CreateWith(yearly with { Format = "CN-{yyyy}-{id:00000}" });
 });
-builder.Services.AddOrdoLeaderService<NumberAudit>("shop-audit");
+builder.Services.AddOrdoLeaderService<NumberAudit>("shop.audit");
 builder.Services.AddOrdoExceptionHandler();
 
 var database = builder.Configuration.GetConnectionString("shop")
     ?? $"Data Source={Path.Combine(builder.Environment.ContentRootPath, "shop.db")}";
+builder.Services.AddScoped<CurrentTenant>();
 builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite(database).UseOrdo());
 builder.Services.AddSingleton<TimeProvider>(new ShopTimeZoneClock(builder.Configuration["TimeZone"]));
 builder.Services.AddValidation();
@@ -57,6 +63,7 @@ app.MapHealthChecks("/health");
 
 // A real application takes the tenant from the authenticated user, because each new tenant creates sequences.
 var tenant = app.MapGroup("/tenants/{tenant:alpha:maxlength(40)}");
+tenant.AddEndpointFilter(ShopEndpoints.SetTenantAsync);
 tenant.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
 tenant.MapPost("/orders/{id}/confirm", ShopEndpoints.ConfirmOrderAsync);
 tenant.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);

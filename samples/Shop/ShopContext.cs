@@ -2,12 +2,15 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Shop;
 
-/// <summary>The shop's database.</summary>
-internal sealed class ShopContext(DbContextOptions<ShopContext> options, TimeProvider clock) : DbContext(options)
+/// <summary>The shop's database. All tenants share its tables, and query filters separate them.</summary>
+internal sealed class ShopContext(DbContextOptions<ShopContext> options, CurrentTenant tenant, TimeProvider clock)
+    : DbContext(options)
 {
     public DbSet<Invoice> Invoices => Set<Invoice>();
 
     public DbSet<CreditNote> CreditNotes => Set<CreditNote>();
+
+    public string? Tenant => tenant.Name;
 
     public DateOnly Today => DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
 
@@ -43,5 +46,7 @@ internal sealed class ShopContext(DbContextOptions<ShopContext> options, TimePro
     {
         modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.Date);
         modelBuilder.Entity<CreditNote>().HasOrdoNumber(note => note.Number, note => note.Date);
+        modelBuilder.Entity<Invoice>().HasQueryFilter(invoice => invoice.Tenant == Tenant);
+        modelBuilder.Entity<CreditNote>().HasQueryFilter(note => note.Tenant == Tenant);
     }
 }

@@ -8,6 +8,14 @@ internal static class ShopEndpoints
     public static IResult GetPage() =>
         Results.Stream(typeof(Order).Assembly.GetManifestResourceStream("page.html")!, "text/html; charset=utf-8");
 
+    /// <summary>Makes the query filters show the documents of the tenant in the URL.</summary>
+    public static ValueTask<object?> SetTenantAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        var http = call.HttpContext;
+        http.RequestServices.GetRequiredService<CurrentTenant>().Name = (string?)http.GetRouteValue("tenant");
+        return next(call);
+    }
+
     public static Task<Invoice> PlaceOrderAsync(string tenant, Order order, ShopContext shop) =>
         shop.AddOnceAsync(
             new Invoice
@@ -64,7 +72,7 @@ internal static class ShopEndpoints
     /// <summary>Recomputes the hashes of a tenant's invoices, and reports the first one that differs.</summary>
     public static async Task<IResult> VerifyChainAsync(string tenant, ShopContext shop)
     {
-        var invoices = shop.Invoices.AsNoTracking().Where(invoice => invoice.Tenant == tenant).InStoredOrder();
+        var invoices = shop.Invoices.AsNoTracking().InStoredOrder(Invoice.GetSequence(tenant));
         Invoice? previous = null;
         await foreach (var invoice in invoices.AsAsyncEnumerable())
         {
@@ -79,11 +87,11 @@ internal static class ShopEndpoints
         return Results.Ok(new { Intact = true, Last = previous?.Number });
     }
 
-    public static async Task<object[]> ListDocumentsAsync(string tenant, ShopContext shop)
+    public static async Task<object[]> ListDocumentsAsync(ShopContext shop)
     {
         return [.. await ListAsync(shop.Invoices), .. await ListAsync(shop.CreditNotes)];
 
-        Task<List<Document>> ListAsync(IQueryable<Document> documents) =>
-            documents.Where(document => document.Tenant == tenant).OrderBy(document => document.Number).ToListAsync();
+        static Task<List<Document>> ListAsync(IQueryable<Document> documents) =>
+            documents.OrderBy(document => document.Number).ToListAsync();
     }
 }

@@ -46,7 +46,7 @@ public sealed class ShopAppHostTests : IDisposable
             await WaitUntilHealthyAsync(app, "ordo");
             await WaitUntilHealthyAsync(app, "audit");
 
-            var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/acme.invoices/register");
+            var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/shop.acme.invoices/register");
             var entries = await ReadSuccessfulResponseAsync(_http.GetAsync(register, _timeout.Token));
             Assert.Contains(number, entries, StringComparison.Ordinal);
             await StopAsync(app, "ordo", "audit");

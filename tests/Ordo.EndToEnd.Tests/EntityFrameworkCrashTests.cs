@@ -90,17 +90,20 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
 
     private static void Report(string line) => TestContext.Current.TestOutputHelper!.WriteLine(line);
 
-    private static async Task AssertChainsFollowNumbersAsync(BillingContext context, int invoiceCount)
+    private static async Task AssertChainsFollowNumbersAsync(BillingContext context, IEnumerable<string> tenants)
     {
-        var invoices = await context.Invoices.AsNoTracking().InStoredOrder().ToListAsync(TestCancellationToken);
-        Assert.Equal(invoiceCount, invoices.Count);
-        foreach (var chain in invoices.GroupBy(invoice => invoice.Tenant))
+        var ledger = await context.Ledger.AsNoTracking().ToListAsync(TestCancellationToken);
+        var linesByInvoice = ledger.ToLookup(line => line.InvoiceId);
+        foreach (var tenant in tenants)
         {
+            var chain = await context.Invoices.AsNoTracking().InStoredOrder(tenant).ToListAsync(TestCancellationToken);
+            Assert.NotEmpty(chain);
             Invoice? previous = null;
             foreach (var (index, invoice) in chain.Index())
             {
                 Assert.Equal($"2026/12/{index + 1}", invoice.Number);
-                Assert.True(invoice.Hash == invoice.ComputeHash(previous), $"{chain.Key} breaks at {invoice.Number}.");
+                var hash = invoice.ComputeHash(previous, linesByInvoice[invoice.Id]);
+                Assert.True(invoice.Hash == hash, $"{tenant} breaks at {invoice.Number}.");
                 previous = invoice;
             }
         }
@@ -252,10 +255,11 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
             Assert.DoesNotContain(register, entry => entry.VoidReason is not null);
         }
 
-        await AssertChainsFollowNumbersAsync(context, invoiceCount);
+        await AssertChainsFollowNumbersAsync(context, numbersByTenant.Select(numbers => numbers.Key));
         var stored = invoices.ConvertAll(invoice => $"{invoice.Id} {invoice.Number}");
         var outbox = await QueryAsync<OutboxMessage>("""SELECT * FROM "Outbox" ORDER BY "InvoiceId";""");
         Assert.Equal(stored, outbox.Select(message => $"{message.InvoiceId} {message.Number}"));
+        Assert.Equal(invoices.Select(invoice => invoice.Tenant), outbox.Select(message => message.Tenant));
         var acknowledged = OutputLines.Where(line => line.Split(' ') is [_, not ""]).ToList();
         Assert.Distinct(acknowledged);
         Assert.Empty(acknowledged.Except(stored));

@@ -42,8 +42,8 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         Assert.Contains("invoices", plan.ToString(), StringComparison.Ordinal);
         await plan.ApplyAsync(TestCancellationToken);
         Assert.Equal("2026/03/3", await WaitForNumberAsync(application, pending));
-        var chain = await context.Invoices.InStoredOrder().ToListAsync(TestCancellationToken);
-        Assert.Equal(chain[2].ComputeHash(chain[1]), chain[2].Hash);
+        var chain = await context.Invoices.InStoredOrder("invoices").ToListAsync(TestCancellationToken);
+        Assert.Equal(chain[2].ComputeHash(chain[1], lines: []), chain[2].Hash);
 
         // The restored register cannot know that the first number was 2026/01/1.
         Assert.Empty(await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken));

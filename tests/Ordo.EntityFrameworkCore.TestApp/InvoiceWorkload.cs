@@ -98,7 +98,10 @@ public sealed class InvoiceWorkload(IHost host, int tenantCount)
     }
 
     private static void Book(BillingContext context, Invoice invoice) =>
-        context.AddRange(new LedgerLine(invoice.Id, Cents), new LedgerLine(invoice.Id, -Cents));
+        context.AddRange(
+            new LedgerLine(invoice.Tenant, invoice.Id, Cents),
+            new LedgerLine(invoice.Tenant, invoice.Id, -Cents)
+        );
 
     private static void Print(Invoice invoice) => Console.WriteLine($"{invoice.Id} {invoice.Number}");
 

@@ -1,8 +1,17 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>The model that most tests use.</summary>
 public sealed class Billing(DbContextOptions<Billing> options) : DbContext(options)
 {
+    /// <summary>The current tenant of an application with shared tables. Null stands for an operator.</summary>
+    public static AsyncLocal<string?> AmbientTenant { get; } = new();
+
+#pragma warning disable CA1822 // EF Core evaluates only instance members again for each query.
+    public string? CurrentTenant => AmbientTenant.Value;
+#pragma warning restore CA1822
+
     public DbSet<Invoice> Invoices => Set<Invoice>();
 
     public DbSet<Note> Notes => Set<Note>();
@@ -14,6 +23,21 @@ public sealed class Billing(DbContextOptions<Billing> options) : DbContext(optio
             .HasOrdoNumber(invoice => invoice.Number, invoice => invoice.IssuedOn, invoice => invoice.Branch)
             .HasQueryFilter(invoice => !invoice.IsHidden);
         modelBuilder.Entity<CreditNote>();
+    }
+}
+
+/// <summary>Turns <see cref="Billing"/> into a model whose tenants share their tables.</summary>
+public sealed class TenantFilterCustomizer(ModelCustomizerDependencies dependencies) : ModelCustomizer(dependencies)
+{
+    public override void Customize(ModelBuilder modelBuilder, DbContext context)
+    {
+        base.Customize(modelBuilder, context);
+        var billing = (Billing)context;
+        modelBuilder
+            .Entity<Invoice>()
+            .HasQueryFilter(invoice =>
+                !invoice.IsHidden && (billing.CurrentTenant == null || invoice.Tenant == billing.CurrentTenant)
+            );
     }
 }
 

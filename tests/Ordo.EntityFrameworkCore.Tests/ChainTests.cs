@@ -358,7 +358,7 @@ public abstract class ChainTests(IDatabaseFixture? database) : DatabaseTest(data
     private async Task AssertChainAsync(params string[] numbers)
     {
         await using var context = App.CreateContext();
-        var chain = await context.Invoices.InStoredOrder().ToListAsync();
+        var chain = await context.Invoices.InStoredOrder("invoices").ToListAsync();
         Assert.Equal(numbers, chain.Select(invoice => invoice.Number!));
         Assert.All(chain, (invoice, index) =>
             Assert.Equal(GetLink(invoice, chain.ElementAtOrDefault(index - 1)), invoice.Link)
@@ -381,3 +381,23 @@ public sealed class MariaDbChainTests(MariaDbFixture mariaDb) : ChainTests(maria
 public sealed class RowLevelSecurityChainTests(RowLevelSecurityFixture postgres)
     : ChainTests(postgres),
         IClassFixture<RowLevelSecurityFixture>;
+
+[Tier(TestTier.Integration)]
+public sealed class SharedSqliteChainTests() : ChainTests(database: null)
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.Variants)]
+public sealed class SharedPostgresChainTests(PostgresFixture postgres)
+    : ChainTests(postgres),
+        IClassFixture<PostgresFixture>
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.ThirdParty)]
+public sealed class SharedMariaDbChainTests(MariaDbFixture mariaDb) : ChainTests(mariaDb), IClassFixture<MariaDbFixture>
+{
+    protected override bool HasSharedTables => true;
+}

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Ordo.Server.Tests.Runtime;
@@ -34,6 +35,9 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
     protected TestApplication<Billing> App { get; private set; } = null!;
 
     protected ISequence Sequence => Member.Client.GetSequence("invoices");
+
+    /// <summary>Whether a query filter separates the tenants, with the current one in an <c>AsyncLocal</c>.</summary>
+    protected virtual bool HasSharedTables => false;
 
     public async ValueTask InitializeAsync()
     {
@@ -104,6 +108,11 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
         var services = new ServiceCollection().AddPooledDbContextFactory<Billing>(options =>
         {
             UseDatabase(options, ConnectionString).UseOrdo();
+            if (HasSharedTables)
+            {
+                options.ReplaceService<IModelCustomizer, TenantFilterCustomizer>();
+            }
+
             configureOptions?.Invoke(options);
         });
         return CreateApplication<Billing>(services, Configure, client);
@@ -111,6 +120,12 @@ public abstract class DatabaseTest(IDatabaseFixture? database) : IAsyncLifetime
         void Configure(NumberingBuilder<Billing> numbering)
         {
             numbering.For<Invoice>().UseSequence(invoice => invoice.Tenant).When(invoice => !invoice.IsDraft);
+            if (HasSharedTables)
+            {
+                numbering.For<Invoice>().WithTenant(invoice => invoice.Tenant);
+                numbering.UseTenants(context => context.CurrentTenant, (_, name) => Billing.AmbientTenant.Value = name);
+            }
+
             configure?.Invoke(numbering);
         }
     }

@@ -189,6 +189,29 @@ public abstract class FinalDocumentTests(IDatabaseFixture? database) : DatabaseT
     }
 
     [Fact]
+    public async Task Rejected_document_can_become_a_draft_and_keeps_its_key()
+    {
+        await Sequence.ClosePeriodAsync("2026");
+        await using var context = App.CreateContext();
+        var invoice = context.Add(new Invoice()).Entity;
+        await context.SaveChangesAsync();
+        var key = context.GetNumberStatus(invoice).IdempotencyKey;
+
+        invoice.IsDraft = true;
+        await context.SaveChangesAsync();
+
+        Assert.Equal(
+            new NumberStatus { State = NumberState.Draft, IdempotencyKey = key },
+            context.GetNumberStatus(invoice)
+        );
+        await Sequence.NextNumberAsync(NextYear, key); // The request of a paused instance arrives late.
+        Assert.Equal(DiscrepancyKind.IssuedForDraft, Assert.Single(await context.ReconcileNumbersAsync()).Kind);
+        (invoice.IsDraft, invoice.IssuedOn) = (false, NextYear);
+        await context.SaveChangesAsync();
+        await AssertNumbersAsync("2027-1");
+    }
+
+    [Fact]
     public async Task Rejected_document_is_retried_only_on_request()
     {
         await Sequence.ClosePeriodAsync("2026");
@@ -284,3 +307,25 @@ public sealed class MariaDbFinalDocumentTests(MariaDbFixture mariaDb)
 public sealed class RowLevelSecurityFinalDocumentTests(RowLevelSecurityFixture postgres)
     : FinalDocumentTests(postgres),
         IClassFixture<RowLevelSecurityFixture>;
+
+[Tier(TestTier.Integration)]
+public sealed class SharedSqliteFinalDocumentTests() : FinalDocumentTests(database: null)
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.Variants)]
+public sealed class SharedPostgresFinalDocumentTests(PostgresFixture postgres)
+    : FinalDocumentTests(postgres),
+        IClassFixture<PostgresFixture>
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.ThirdParty)]
+public sealed class SharedMariaDbFinalDocumentTests(MariaDbFixture mariaDb)
+    : FinalDocumentTests(mariaDb),
+        IClassFixture<MariaDbFixture>
+{
+    protected override bool HasSharedTables => true;
+}

@@ -127,7 +127,7 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
     }
 
     [Fact]
-    public async Task Entity_that_lacks_an_owned_value_from_the_callback_cannot_overwrite_it()
+    public async Task Entity_gets_the_owned_value_that_a_callback_has_changed()
     {
         var shop = CreateShop(
             model =>
@@ -152,7 +152,8 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
 
         context.Update(saved);
 
-        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+        await context.SaveChangesAsync();
+        Assert.Equal(1, (await context.Set<Receipt>().AsNoTracking().SingleAsync()).Approval!.Count);
     }
 
     [Fact]
@@ -259,7 +260,7 @@ public abstract class ModelTests(IDatabaseFixture? database) : DatabaseTest(data
         var receipt = context.Add(new Receipt()).Entity;
         await context.SaveChangesAsync();
         Assert.Contains(
-            "number but no sequence",
+            "has not been adopted",
             context.GetNumberStatus(receipt).ErrorMessage,
             StringComparison.Ordinal
         );

@@ -102,12 +102,19 @@ public abstract class ReconciliationTests(IDatabaseFixture? database) : Database
         await using var writer = new StringWriter();
         Assert.Equal(2, await context.ExportUsedNumbersAsync(writer));
         Assert.Equal(
-            ["", "invoices,\"2026-1\",\"\"", "odd,\"A,\"\"1\",\"\"", "sequence,number,tenant"],
+            [
+                "",
+                $"invoices,\"2026-1\",{Tenant("invoices")}",
+                $"odd,\"A,\"\"1\",{Tenant("odd")}",
+                "sequence,number,tenant",
+            ],
             $"{writer}".Split('\n').Order()
         );
+
+        string Tenant(string name) => HasSharedTables ? $"\"{name}\"" : "\"\"";
     }
 
-    private static async Task<List<(string Number, DiscrepancyKind Kind)>> ReconcileAsync(
+    private static async Task<List<(string? Number, DiscrepancyKind Kind)>> ReconcileAsync(
         TestApplication<Billing> application,
         string[]? sequences = null
     )
@@ -133,3 +140,25 @@ public sealed class MariaDbReconciliationTests(MariaDbFixture mariaDb)
 public sealed class RowLevelSecurityReconciliationTests(RowLevelSecurityFixture postgres)
     : ReconciliationTests(postgres),
         IClassFixture<RowLevelSecurityFixture>;
+
+[Tier(TestTier.Integration)]
+public sealed class SharedSqliteReconciliationTests() : ReconciliationTests(database: null)
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.Variants)]
+public sealed class SharedPostgresReconciliationTests(PostgresFixture postgres)
+    : ReconciliationTests(postgres),
+        IClassFixture<PostgresFixture>
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.ThirdParty)]
+public sealed class SharedMariaDbReconciliationTests(MariaDbFixture mariaDb)
+    : ReconciliationTests(mariaDb),
+        IClassFixture<MariaDbFixture>
+{
+    protected override bool HasSharedTables => true;
+}

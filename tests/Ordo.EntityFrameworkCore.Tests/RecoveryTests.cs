@@ -431,3 +431,25 @@ public sealed class MariaDbRecoveryTests(MariaDbFixture mariaDb)
 public sealed class RowLevelSecurityRecoveryTests(RowLevelSecurityFixture postgres)
     : RecoveryTests(postgres),
         IClassFixture<RowLevelSecurityFixture>;
+
+[Tier(TestTier.Integration)]
+public sealed class SharedSqliteRecoveryTests() : RecoveryTests(database: null)
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.Variants)]
+public sealed class SharedPostgresRecoveryTests(PostgresFixture postgres)
+    : RecoveryTests(postgres),
+        IClassFixture<PostgresFixture>
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.ThirdParty)]
+public sealed class SharedMariaDbRecoveryTests(MariaDbFixture mariaDb)
+    : RecoveryTests(mariaDb),
+        IClassFixture<MariaDbFixture>
+{
+    protected override bool HasSharedTables => true;
+}

@@ -85,6 +85,32 @@ public sealed class RowLevelSecurityTests(PostgresFixture postgres)
         await AssertNumbersAsync("a-1");
     }
 
+    [Fact]
+    public async Task Policy_that_is_mistaken_for_shared_tables_is_reported()
+    {
+        await EnableSecurityAsync();
+        var instance = CreateInstance(usesTenants: false, numbering =>
+        {
+            numbering.For<Invoice>().WithTenant(invoice => invoice.Tenant);
+            numbering.UseTenants(GetTenant, SetTenant);
+        });
+
+        Assert.Equal("a-1", (await SaveAsync(instance, "a")).Number);
+
+        var report = await instance.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.Contains("a list of the tenants", report.Entries.Single().Value.Description, StringComparison.Ordinal);
+        await using var context = CreateContext(instance.Services, "a");
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.ReconcileNumbersAsync());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.PlanResumeAsync());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.ExportUsedNumbersAsync(TextWriter.Null));
+    }
+
+    private static string? GetTenant(Billing context) =>
+        new NpgsqlConnectionStringBuilder(context.Database.GetConnectionString()).ApplicationName;
+
+    private static void SetTenant(IServiceProvider services, string tenant) =>
+        services.GetRequiredService<CurrentTenant>().Name = tenant;
+
     private async Task EnableSecurityAsync()
     {
         await using var superuser = App.CreateContext();
@@ -98,7 +124,10 @@ public sealed class RowLevelSecurityTests(PostgresFixture postgres)
         );
     }
 
-    private TestApplication<Billing> CreateInstance(bool usesTenants = true)
+    private TestApplication<Billing> CreateInstance(
+        bool usesTenants = true,
+        Action<NumberingBuilder<Billing>>? configure = null
+    )
     {
         var registrations = new ServiceCollection()
             .AddScoped<CurrentTenant>()
@@ -112,13 +141,10 @@ public sealed class RowLevelSecurityTests(PostgresFixture postgres)
                 .Chain((invoice, previous) => invoice.Customer = $"{previous?.Customer}/{invoice.Number}");
             if (usesTenants)
             {
-                numbering.UseTenants(
-                    _ => Tenants.ToAsyncEnumerable(),
-                    context =>
-                        new NpgsqlConnectionStringBuilder(context.Database.GetConnectionString()).ApplicationName!,
-                    (services, tenant) => services.GetRequiredService<CurrentTenant>().Name = tenant
-                );
+                numbering.UseTenants(_ => Tenants.ToAsyncEnumerable(), GetTenant, SetTenant);
             }
+
+            configure?.Invoke(numbering);
         });
     }
 
@@ -141,12 +167,11 @@ public sealed class RowLevelSecurityTests(PostgresFixture postgres)
         return invoice;
     }
 
-    /// <summary>The query does not filter by tenant, so this also checks that the policy is in effect.</summary>
     private async Task AssertChainAsync(string tenant, int length)
     {
         await using var context = CreateContext(App.Services, tenant);
-        var invoices = await context.Invoices.InStoredOrder().ToListAsync();
-        Assert.Equal(length, invoices.Count);
+        var invoices = await context.Invoices.InStoredOrder(tenant).ToListAsync();
+        Assert.Equal(length, await context.Invoices.CountAsync()); // The policy hides the other tenant.
         Assert.Equal(string.Concat(Enumerable.Range(1, length).Select(id => $"/{tenant}-{id}")), invoices[^1].Customer);
     }
 

@@ -274,3 +274,25 @@ public sealed class MariaDbSaveChangesTests(MariaDbFixture mariaDb)
 public sealed class RowLevelSecuritySaveChangesTests(RowLevelSecurityFixture postgres)
     : SaveChangesTests(postgres),
         IClassFixture<RowLevelSecurityFixture>;
+
+[Tier(TestTier.Integration)]
+public sealed class SharedSqliteSaveChangesTests() : SaveChangesTests(database: null)
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.Variants)]
+public sealed class SharedPostgresSaveChangesTests(PostgresFixture postgres)
+    : SaveChangesTests(postgres),
+        IClassFixture<PostgresFixture>
+{
+    protected override bool HasSharedTables => true;
+}
+
+[Part(TestPart.ThirdParty)]
+public sealed class SharedMariaDbSaveChangesTests(MariaDbFixture mariaDb)
+    : SaveChangesTests(mariaDb),
+        IClassFixture<MariaDbFixture>
+{
+    protected override bool HasSharedTables => true;
+}

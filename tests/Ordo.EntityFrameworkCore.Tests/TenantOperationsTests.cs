@@ -1,3 +1,5 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -32,7 +34,7 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
         Assert.Equal("b", Assert.Single(await first.ReconcileNumbersAsync()).Tenant);
 
         _databases["unreadable"] = CreateConnectionString();
-        await Assert.ThrowsAnyAsync<System.Data.Common.DbException>(() => first.ReconcileNumbersAsync());
+        await Assert.ThrowsAnyAsync<DbException>(() => first.ReconcileNumbersAsync());
         _databases.Clear();
         await Assert.ThrowsAsync<InvalidOperationException>(() => first.ReconcileNumbersAsync());
     }
@@ -70,6 +72,35 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
     }
 
     [Fact]
+    public async Task Ambient_tenant_lasts_through_long_operations()
+    {
+        await CreateTenantsAsync();
+        var application = CreateApplication(
+            numbering =>
+                numbering.UseTenants(
+                    _ => _databases.Keys.ToAsyncEnumerable(),
+                    context => context.CurrentTenant,
+                    (_, name) => Billing.AmbientTenant.Value = name
+                ),
+            options => options.AddInterceptors(new AmbientDatabaseSelector(_databases))
+        );
+        foreach (var tenant in _databases.Keys)
+        {
+            Billing.AmbientTenant.Value = tenant;
+            await using var own = application.CreateContext();
+            own.AddRange(Enumerable.Range(0, 300).Select(_ => new Invoice()));
+            await own.SaveChangesAsync();
+        }
+
+        Billing.AmbientTenant.Value = null;
+        await using var context = application.CreateContext();
+
+        Assert.Empty(await context.ReconcileNumbersAsync());
+        Assert.Equal(600, await context.ExportUsedNumbersAsync(TextWriter.Null));
+        Assert.Contains("'b': 300 documents", $"{await context.PlanResumeAsync()}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Adoption_continues_the_counter_and_the_order()
     {
         await using var context = Open(await CreateTenantsAsync(), "b");
@@ -78,7 +109,7 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
         var failing = await context.PlanResumeAsync();
         Assert.Single(failing.Errors);
         await Assert.ThrowsAsync<OrdoRejectedException>(() => failing.ApplyAsync());
-        Assert.Empty(await context.Invoices.InStoredOrder().ToListAsync());
+        Assert.Empty(await context.Invoices.InStoredOrder("invoices").ToListAsync());
 
         var stale = await context.PlanResumeAsync(isLegacy: used => used.Number == "OLD");
         await ImportAsync(context, ["2026-211"]);
@@ -88,7 +119,7 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
         await plan.ApplyAsync();
 
         await SaveAsync(context, new Invoice());
-        var stored = await context.Invoices.InStoredOrder().Select(invoice => invoice.Number!).ToListAsync();
+        var stored = await context.Invoices.InStoredOrder("invoices").Select(invoice => invoice.Number!).ToListAsync();
         Assert.Equal([.. numbers, "2026-211", "2026-212"], stored);
         var draft = await context.Invoices.SingleAsync(invoice => invoice.IsDraft);
         Assert.NotNull(context.GetNumberStatus(draft).IdempotencyKey);
@@ -161,6 +192,21 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
                 (services, name) =>
                     services.GetRequiredService<Billing>().Database.SetConnectionString(_databases[name])
             );
+        }
+    }
+
+    /// <summary>Chooses the database whenever a connection opens, as applications with pooled contexts do.</summary>
+    private sealed class AmbientDatabaseSelector(Dictionary<string, string> databases) : DbConnectionInterceptor
+    {
+        public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
+            DbConnection connection,
+            ConnectionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            connection.ConnectionString = databases[Billing.AmbientTenant.Value!];
+            return new(result);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Transactions;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -28,7 +29,8 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
             scope.Complete();
         }
 
-        Assert.Equal(("2026-1", "2026-2"), (withoutContext.Number, tracked.Number));
+        Assert.Equal("2026-1", await context.WaitForNumberAsync(withoutContext));
+        Assert.Equal("2026-2", await context.WaitForNumberAsync(tracked));
         Assert.False(context.ChangeTracker.HasChanges());
         await AssertNumbersAsync("2026-1", "2026-2");
     }
@@ -45,6 +47,24 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
         await context.SaveChangesAsync();
         await transaction.CommitAsync();
         Assert.Equal("2026-1", invoice.Number);
+    }
+
+    [Fact]
+    public async Task End_of_a_scope_does_not_wait_while_it_holds_the_only_connection()
+    {
+        var application = CreateApplication(configureOptions: options =>
+            options.UseNpgsql($"{ConnectionString};MaxPoolSize=1")
+        );
+        await using var context = application.CreateContext();
+        var invoice = context.Add(new Invoice()).Entity;
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await context.SaveChangesAsync();
+            scope.Complete();
+        }
+
+        Assert.Equal("2026-1", await context.WaitForNumberAsync(invoice));
+        Assert.Empty(Warnings);
     }
 
     [Fact]
@@ -116,6 +136,24 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
 
         Assert.Null(invoice.Number);
         await AssertStatusAsync(invoice, NumberState.Pending, "aborted");
+    }
+
+    [Fact]
+    public async Task Batch_without_callbacks_takes_three_commands_and_a_commit()
+    {
+        var (commandCount, commitCount) = (0, 0);
+        var application = CreateApplication(configureOptions: options =>
+            options.LogTo(
+                (id, _) => id == RelationalEventId.CommandExecuted || id == RelationalEventId.TransactionCommitted,
+                data => Interlocked.Increment(ref data is CommandExecutedEventData ? ref commandCount : ref commitCount)
+            )
+        );
+        await application.SaveAsync(new Invoice()); // The first use of a sequence also checks it.
+        (commandCount, commitCount) = (0, 0);
+
+        await application.SaveAsync(new Invoice());
+
+        Assert.Equal((3, 1), (commandCount - 1, commitCount)); // One command is the application's own insert.
     }
 
     private TestApplication<Billing> CreateRetryingApplication(CommitDroppingRelay relay) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.EntityFrameworkCore;
 using Ordo.Client;
 
@@ -24,7 +25,7 @@ public sealed class DocumentBuilder<TContext, TEntity>
     public DocumentBuilder<TContext, TEntity> UseSequence(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return UseSequence((_, _) => name);
+        return UseSequence(_ => name);
     }
 
     /// <summary>Chooses the sequence for each entity, for example by its tenant.</summary>
@@ -36,7 +37,9 @@ public sealed class DocumentBuilder<TContext, TEntity>
     public DocumentBuilder<TContext, TEntity> UseSequence(Func<TEntity, string> getName)
     {
         ArgumentNullException.ThrowIfNull(getName);
-        return UseSequence((entity, _) => getName(entity));
+        _rule.GetSequence = (entity, _) => getName((TEntity)entity);
+        _rule.SequenceUsesContext = false;
+        return this;
     }
 
     /// <summary>Chooses the sequence from the entity and the context that saves it.</summary>
@@ -45,6 +48,45 @@ public sealed class DocumentBuilder<TContext, TEntity>
     {
         ArgumentNullException.ThrowIfNull(getName);
         _rule.GetSequence = (entity, context) => getName((TEntity)entity, (TContext)context);
+        _rule.SequenceUsesContext = true;
+        return this;
+    }
+
+    /// <summary>Takes the tenant from the entity. Its callbacks then get a context of that tenant.</summary>
+    /// <remarks>
+    /// This is required with the overload of <c>UseTenants</c> for shared tables. With the other overload, a document
+    /// otherwise belongs to the tenant of the context that makes it final.
+    /// </remarks>
+    /// <param name="getTenant">Returns the tenant's ID, with 1 to 200 characters.</param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> WithTenant(Func<TEntity, string> getTenant)
+    {
+        ArgumentNullException.ThrowIfNull(getTenant);
+        _rule.GetTenant = entry => getTenant((TEntity)entry.Entity);
+        return this;
+    }
+
+    /// <inheritdoc cref="WithTenant(Func{TEntity, string})"/>
+    /// <param name="propertyName">
+    /// The property that holds the tenant's ID. It can be a shadow property. Its value is converted to invariant text.
+    /// </param>
+    public DocumentBuilder<TContext, TEntity> WithTenant(string propertyName)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(propertyName);
+        _rule.GetTenant = entry => Convert.ToString(entry.CurrentValues[propertyName], CultureInfo.InvariantCulture);
+        return this;
+    }
+
+    /// <summary>Chooses the reference that Ordo's register shows. The default is the entity's primary key.</summary>
+    /// <param name="getReference">
+    /// Returns up to 100 characters without control characters, or null for none. It runs after the commit, so it can
+    /// use generated values. A document with an invalid reference is rejected.
+    /// </param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> UseReference(Func<TEntity, string?> getReference)
+    {
+        ArgumentNullException.ThrowIfNull(getReference);
+        _rule.GetReference = entity => getReference((TEntity)entity);
         return this;
     }
 
@@ -115,9 +157,23 @@ public sealed class DocumentBuilder<TContext, TEntity>
     public DocumentBuilder<TContext, TEntity> Chain(Func<TEntity, TEntity?, TContext, CancellationToken, Task> link)
     {
         ArgumentNullException.ThrowIfNull(link);
-        _rule.Chain = (entity, previous, context, token) =>
+        return Chain((entity, previous, context, _, token) => link(entity, previous, context, token));
+    }
+
+    /// <summary>Links each document to the previous one, with a function that uses services.</summary>
+    /// <remarks>
+    /// The rules of <see cref="Chain(Func{TEntity, TEntity, TContext, CancellationToken, Task})"/> apply.
+    /// </remarks>
+    /// <param name="link">Also receives the services of the scope that owns the context, such as a signing key.</param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> Chain(
+        Func<TEntity, TEntity?, TContext, IServiceProvider, CancellationToken, Task> link
+    )
+    {
+        ArgumentNullException.ThrowIfNull(link);
+        _rule.Chain = (entity, previous, store, token) =>
             previous is null or TEntity
-                ? link((TEntity)entity, (TEntity?)previous, (TContext)context, token)
+                ? link((TEntity)entity, (TEntity?)previous, (TContext)store.Context, store.Services, token)
                 : throw new InvalidOperationException(
                     $"{typeof(TEntity).Name} shares its sequence with {previous.GetType().Name}. Call Chain() for a "
                         + "base class of both."
@@ -129,7 +185,8 @@ public sealed class DocumentBuilder<TContext, TEntity>
     /// <remarks>
     /// The callback's changes are saved with the number, exactly once. If the callback or the transaction fails, the
     /// sequence waits, and the callback runs again later. It must therefore change nothing but the database. The
-    /// callbacks of a sequence run one at a time across all instances, in the order of each counter's numbers.
+    /// callbacks of a sequence run one at a time across all instances, in the order of each counter's numbers. A
+    /// callback may save, but an attempt to commit or roll back the transaction throws.
     /// </remarks>
     /// <param name="callback">
     /// Receives a newly loaded entity with its number, the context that tracks it, and a token that is canceled after
@@ -140,7 +197,24 @@ public sealed class DocumentBuilder<TContext, TEntity>
     public DocumentBuilder<TContext, TEntity> OnNumbered(Func<TEntity, TContext, CancellationToken, Task> callback)
     {
         ArgumentNullException.ThrowIfNull(callback);
-        _rule.OnNumbered = (entity, context, token) => callback((TEntity)entity, (TContext)context, token);
+        return OnNumbered((entity, context, _, token) => callback(entity, context, token));
+    }
+
+    /// <summary>Runs a callback that uses services in the transaction that stores a number.</summary>
+    /// <remarks>
+    /// The rules of <see cref="OnNumbered(Func{TEntity, TContext, CancellationToken, Task})"/> apply.
+    /// </remarks>
+    /// <param name="callback">
+    /// Also receives the services of the scope that owns the context, such as an outbox. Each batch has its own scope.
+    /// </param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> OnNumbered(
+        Func<TEntity, TContext, IServiceProvider, CancellationToken, Task> callback
+    )
+    {
+        ArgumentNullException.ThrowIfNull(callback);
+        _rule.OnNumbered = (entity, store, token) =>
+            callback((TEntity)entity, (TContext)store.Context, store.Services, token);
         return this;
     }
 }

@@ -43,6 +43,7 @@ internal sealed class OrdoOptionsExtension : IDbContextOptionsExtension
     public void ApplyServices(IServiceCollection services)
     {
         new EntityFrameworkServicesBuilder(services).TryAdd<IConventionSetPlugin, NumberingConvention>();
+        services.AddScoped<TransactionGuard>();
         services.AddScoped<NumberingInterceptor>();
         services.AddScoped<IResettableService>(provider => provider.GetRequiredService<NumberingInterceptor>());
         services.Replace(ServiceDescriptor.Scoped<IInterceptors, OrderedInterceptors>());

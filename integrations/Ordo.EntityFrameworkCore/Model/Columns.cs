@@ -9,6 +9,7 @@ internal static class Columns
     public const string Timestamp = "NumberTimestamp";
     public const string Error = "NumberError";
     public const string Id = "NumberId";
+    public const string Tenant = "NumberTenant";
 
-    public static IReadOnlyList<string> All { get; } = [State, Sequence, Key, Timestamp, Error, Id];
+    public static IReadOnlyList<string> All { get; } = [State, Sequence, Key, Timestamp, Error, Id, Tenant];
 }

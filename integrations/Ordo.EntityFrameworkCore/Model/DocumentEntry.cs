@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 
@@ -29,13 +30,28 @@ internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
     public static DocumentEntry? TryCreate(EntityEntry entry) =>
         DocumentType.Find(entry.Metadata) is { } type ? new DocumentEntry(entry, type) : null;
 
+    /// <summary>Returns the primary key as the database stores it. The parts are separated by commas.</summary>
+    public string FormatPrimaryKey()
+    {
+        var parts = entry
+            .Metadata.FindPrimaryKey()!
+            .Properties.Select(property =>
+            {
+                var value = entry.CurrentValues[property];
+                value = property.GetValueConverter()?.ConvertToProvider(value) ?? value;
+                return value is byte[] bytes
+                    ? Convert.ToHexString(bytes)
+                    : Convert.ToString(value, CultureInfo.InvariantCulture);
+            });
+        return string.Join(',', parts);
+    }
+
     /// <summary>Sets the record for the next save, which succeeds only if the row still has its timestamp.</summary>
     public void Write(NumberingRecord record) => type.Write(entry.CurrentValues, record);
 
     /// <summary>Gives a property the value that the database has, without making it an unsaved change.</summary>
-    public void SetStoredValue(string name, object? value)
+    public static void SetStoredValue(PropertyEntry property, object? value)
     {
-        var property = entry.Property(name);
         property.OriginalValue = value;
         property.CurrentValue = value;
         property.IsModified = false;

@@ -50,6 +50,27 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
     public IQueryable<object> QueryEntities(DbContext context) =>
         ((IQueryable<object>)_setMethod.Invoke(context, parameters: null)!).IgnoreQueryFilters();
 
+    /// <summary>Returns a query for the row of an entity, which another context may track.</summary>
+    public IQueryable<object> QueryRowOf(DbContext context, EntityEntry entry)
+    {
+        var query = QueryEntities(context);
+        foreach (var property in entry.Metadata.FindPrimaryKey()!.Properties)
+        {
+            var (name, value) = (property.Name, entry.CurrentValues[property]);
+            query = query.Where(entity => Equals(EF.Property<object>(entity, name), value));
+        }
+
+        return query;
+    }
+
+    /// <summary>
+    /// Returns a query for the rows that have a number from elsewhere, and have not been adopted yet.
+    /// </summary>
+    public IQueryable<object> QueryUnadopted(DbContext context) =>
+        QueryEntities(context)
+            .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == null)
+            .Where(entity => !string.IsNullOrEmpty(EF.Property<string?>(entity, NumberProperty)));
+
     /// <inheritdoc cref="QueryEntities"/>
     public IQueryable<NumberingRecord> QueryRecords(DbContext context) =>
         QueryEntities(context)
@@ -61,6 +82,7 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
                 Timestamp = EF.Property<long>(entity, Columns.Timestamp),
                 Error = EF.Property<string?>(entity, Columns.Error),
                 Id = EF.Property<long?>(entity, Columns.Id),
+                Tenant = EF.Property<string?>(entity, Columns.Tenant),
                 Number = EF.Property<string?>(entity, NumberProperty),
                 Date = EF.Property<DateOnly?>(entity, DateProperty),
                 Series = SeriesProperty == null ? null : EF.Property<string?>(entity, SeriesProperty),
@@ -75,6 +97,7 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
             Timestamp = (long)values[Columns.Timestamp]!,
             Error = (string?)values[Columns.Error],
             Id = (long?)values[Columns.Id],
+            Tenant = (string?)values[Columns.Tenant],
             Number = values[NumberProperty] is string { Length: > 0 } number ? number : null,
             Date = (DateOnly?)values[DateProperty],
             Series = SeriesProperty is null ? null : (string?)values[SeriesProperty],
@@ -88,6 +111,7 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
         values[Columns.Timestamp] = record.Timestamp;
         values[Columns.Error] = record.Error;
         values[Columns.Id] = record.Id;
+        values[Columns.Tenant] = record.Tenant;
         values[NumberProperty] = record.Number;
         values[DateProperty] = record.Date;
         if (SeriesProperty is not null)

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -12,8 +13,21 @@ internal sealed class NumberingConvention
         IModelInitializedConvention,
         IModelFinalizingConvention
 {
+    private const int MaxStateLength = 8;
+
+    /// <summary>A key has 36 characters and a separator.</summary>
+    private const int MaxKeysLength = 37 * DocumentStore.BatchSize;
+
+    public static InvalidOperationException CreateError(IReadOnlyEntityType type, string problem) =>
+        new($"Cannot number {type.DisplayName()}. {problem}");
+
+    public static string DescribeClash(string name) =>
+        $"It already has a member named {name}, and HasOrdoNumber() adds a shadow property with that name. "
+        + "Rename yours.";
+
     public ConventionSet ModifyConventions(ConventionSet conventionSet)
     {
+        conventionSet.ModelFinalizingConventions.Insert(0, new BatchTableConvention());
         conventionSet.Add(this);
         return conventionSet;
     }
@@ -33,12 +47,26 @@ internal sealed class NumberingConvention
         {
             if (FindProblem(entityType) is { } problem)
             {
-                throw new InvalidOperationException($"Cannot number {entityType.DisplayName()}. {problem}");
+                throw CreateError(entityType, problem);
             }
 
             AvoidCascadesInDatabase(entityType);
+            SetLength(entityType, Columns.State, MaxStateLength);
+            SetLength(entityType, Columns.Sequence, NumberingRecord.MaxNameLength);
+            SetLength(entityType, Columns.Tenant, NumberingRecord.MaxNameLength);
+            SetLength(entityType, Columns.Error, NumberingRecord.MaxErrorLength);
+        }
+
+        if (modelBuilder.Metadata.FindEntityType(typeof(NumberingBatch)) is { } batch)
+        {
+            SetLength(batch, nameof(NumberingBatch.Sequence), NumberingRecord.MaxNameLength);
+            SetLength(batch, nameof(NumberingBatch.Keys), MaxKeysLength);
         }
     }
+
+    /// <summary>This runs last, so that a limit for all strings of the model does not apply to these columns.</summary>
+    private static void SetLength(IConventionEntityType type, string property, int length) =>
+        ((IMutableProperty)type.GetProperty(property)).SetMaxLength(length);
 
     private static string? FindProblem(IConventionEntityType entityType)
     {
@@ -51,6 +79,13 @@ internal sealed class NumberingConvention
         {
             return "Its base type already has a number. Call HasOrdoNumber() only there, and choose the sequence of "
                 + "each subclass in AddOrdoNumbering().";
+        }
+
+        var classes = entityType.GetDerivedTypesInclusive().Select(derived => derived.ClrType);
+        var memberNames = classes.SelectMany(type => type.GetRuntimeProperties()).Select(property => property.Name);
+        if (Columns.All.Intersect(memberNames).FirstOrDefault() is { } taken)
+        {
+            return DescribeClash(taken);
         }
 
         // The checks of a save compare the document with its original values.
@@ -87,6 +122,36 @@ internal sealed class NumberingConvention
             {
                 foreignKey.Builder.OnDelete(DeleteBehavior.ClientCascade);
             }
+        }
+    }
+
+    /// <summary>
+    /// Adds the table of batches after <c>OnModelCreating</c>, but before EF Core completes the model.
+    /// </summary>
+    /// <remarks>
+    /// Many applications loop over all entity types in that method, for example to add a required tenant column. The
+    /// package could not fill such a column. The application can still configure the table explicitly.
+    /// </remarks>
+    private sealed class BatchTableConvention : IModelFinalizingConvention
+    {
+        public void ProcessModelFinalizing(
+            IConventionModelBuilder modelBuilder,
+            IConventionContext<IConventionModelBuilder> context
+        )
+        {
+            if (!modelBuilder.Metadata.GetEntityTypes().Any(DocumentType.IsDeclaredBy))
+            {
+                return;
+            }
+
+            var batch = modelBuilder.Entity(typeof(NumberingBatch), fromDataAnnotation: true)!;
+            batch.ToTable("OrdoBatches", fromDataAnnotation: true);
+            batch.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot, fromDataAnnotation: true);
+            batch.Property(typeof(string), nameof(NumberingBatch.Keys), fromDataAnnotation: true);
+            var sequence = batch.Property(typeof(string), nameof(NumberingBatch.Sequence), fromDataAnnotation: true)!;
+            batch.PrimaryKey([sequence.Metadata], fromDataAnnotation: true);
+            var timestamp = batch.Property(typeof(long), nameof(NumberingBatch.Timestamp), fromDataAnnotation: true)!;
+            ((IMutableProperty)timestamp.Metadata).IsConcurrencyToken = true;
         }
     }
 }

@@ -9,12 +9,6 @@ namespace Microsoft.EntityFrameworkCore;
 /// <summary>Configures the entity types that have document numbers.</summary>
 public static class OrdoEntityTypeBuilderExtensions
 {
-    private const int MaxSequenceLength = 200;
-    private const int MaxStateLength = 8;
-
-    /// <summary>A key has 36 characters and a separator.</summary>
-    private const int MaxKeysLength = 37 * DocumentStore.BatchSize;
-
     /// <summary>Makes this entity type and its subclasses documents, which get a number after their commit.</summary>
     /// <remarks>
     /// This adds shadow properties for the state of the numbering, and a unique index on the sequence and the number.
@@ -32,7 +26,8 @@ public static class OrdoEntityTypeBuilderExtensions
     /// <returns>The same builder, for chaining.</returns>
     /// <exception cref="ArgumentException">An expression does not select a property of the entity.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The context's options lack <c>UseOrdo()</c>, or the entity type already has a number.
+    /// The context's options lack <c>UseOrdo()</c>, the entity type already has a number, or it has a property with
+    /// the name of one of the shadow properties, such as <c>NumberState</c>.
     /// </exception>
     /// <example>
     /// <code>
@@ -64,6 +59,11 @@ public static class OrdoEntityTypeBuilderExtensions
             );
         }
 
+        if (Columns.All.FirstOrDefault(name => entityType.FindDeclaredProperty(name) is not null) is { } taken)
+        {
+            throw NumberingConvention.CreateError(entityType, NumberingConvention.DescribeClash(taken));
+        }
+
         var numberName = builder.Property(number).IsRequired(false).Metadata.Name;
         var dateName = builder.Property(date.GetMemberAccess().Name).Metadata.Name;
         builder.HasAnnotation(OrdoAnnotations.NumberProperty, numberName);
@@ -73,11 +73,12 @@ public static class OrdoEntityTypeBuilderExtensions
             builder.HasAnnotation(OrdoAnnotations.SeriesProperty, builder.Property(series).Metadata.Name);
         }
 
-        builder.Property<string?>(Columns.Sequence).HasMaxLength(MaxSequenceLength);
+        builder.Property<string?>(Columns.Sequence);
+        builder.Property<string?>(Columns.Tenant);
         builder.Property<Guid?>(Columns.Key);
-        builder.Property<string?>(Columns.Error).HasMaxLength(NumberingRecord.MaxErrorLength);
+        builder.Property<string?>(Columns.Error);
         builder.Property<long?>(Columns.Id);
-        AddRequired(builder, Columns.State, NumberState.Draft).HasConversion<string>().HasMaxLength(MaxStateLength);
+        AddRequired(builder, Columns.State, NumberState.Draft).HasConversion<string>();
         AddRequired(builder, Columns.Timestamp, 1L)
             .IsConcurrencyToken()
             .HasValueGeneratorFactory<AdditionOrderGeneratorFactory>();
@@ -86,20 +87,7 @@ public static class OrdoEntityTypeBuilderExtensions
         builder.HasIndex(Columns.Key).IsUnique();
         string[] seriesName = series is null ? [] : [builder.Property(series).Metadata.Name];
         builder.HasIndex([Columns.State, Columns.Sequence, .. seriesName, Columns.Timestamp]);
-        AddBatchTable((IConventionModel)entityType.Model);
         return builder;
-    }
-
-    /// <summary>The application's own configuration of the table takes precedence.</summary>
-    private static void AddBatchTable(IConventionModel model)
-    {
-        var batch = model.Builder.Entity(typeof(NumberingBatch), fromDataAnnotation: true)!;
-        batch.ToTable("OrdoBatches", fromDataAnnotation: true);
-        var sequence = batch.Metadata.GetProperty(nameof(NumberingBatch.Sequence));
-        batch.PrimaryKey([sequence], fromDataAnnotation: true);
-        ((IMutableProperty)sequence).SetMaxLength(MaxSequenceLength);
-        ((IMutableProperty)batch.Metadata.GetProperty(nameof(NumberingBatch.Keys))).SetMaxLength(MaxKeysLength);
-        ((IMutableProperty)batch.Metadata.GetProperty(nameof(NumberingBatch.Timestamp))).IsConcurrencyToken = true;
     }
 
     /// <summary>Adds a required property. Its default serves only rows that exist already or come from SQL.</summary>

@@ -39,22 +39,4 @@ internal static class RecordQueries
 
         return false;
     }
-
-    /// <summary>Rejects imported numbers that the unique index and all checks of a sequence would overlook.</summary>
-    public static async Task ThrowIfNumbersLackSequenceAsync(
-        this DbContext context,
-        CancellationToken cancellationToken
-    )
-    {
-        var isLacking = await context
-            .AnyRecordAsync(row => row.Sequence == null && row.Number != null && row.Number != "", cancellationToken)
-            .ConfigureAwait(false);
-        if (isLacking)
-        {
-            throw new InvalidOperationException(
-                $"Some documents of {context.GetType().Name} have a number but no sequence, so their numbers could be "
-                    + "repeated. Adopt them with PlanResumeAsync()."
-            );
-        }
-    }
 }

@@ -6,15 +6,20 @@ internal sealed record Backlog(IReadOnlyList<Backlog.Group> Groups, string? Fail
 {
     public static Backlog Empty { get; } = new([], Failure: null);
 
-    public IEnumerable<string> PendingSequences => InState(NumberState.Pending).Select(group => group.Sequence);
-
     public Group? FindOldest(NumberState state) => InState(state).MinBy(group => group.OldestTimestamp);
 
     public long Count(NumberState state) => InState(state).Sum(group => group.Count);
 
-    private IEnumerable<Group> InState(NumberState state) => Groups.Where(group => group.State == state);
+    public IEnumerable<Group> InState(NumberState state) => Groups.Where(group => group.State == state);
 
-    /// <summary>The documents of one table that have the same sequence and state.</summary>
+    /// <summary>The documents of one table that have the same tenant, sequence and state.</summary>
     /// <param name="Error">The error of one of them, or null if none has an error.</param>
-    internal sealed record Group(string Sequence, NumberState State, long Count, long OldestTimestamp, string? Error);
+    internal sealed record Group(
+        string? Tenant,
+        string Sequence,
+        NumberState State,
+        long Count,
+        long OldestTimestamp,
+        string? Error
+    );
 }

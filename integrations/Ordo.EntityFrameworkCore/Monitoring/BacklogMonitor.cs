@@ -46,12 +46,12 @@ internal sealed partial class BacklogMonitor : IHealthCheck
     }
 
     /// <summary>Lists the tenants, and forgets those that are gone. If that fails, returns the known ones.</summary>
-    public async Task<ICollection<string>> RefreshTenantsAsync(CancellationToken cancellationToken)
+    public async Task<List<string?>> RefreshTenantsAsync(CancellationToken cancellationToken)
     {
         try
         {
             var tenants = await _numberer.ListTenantsAsync(cancellationToken).ConfigureAwait(false);
-            foreach (var removed in _byTenant.Keys.Except(tenants))
+            foreach (var removed in _byTenant.Keys.Except(tenants.Select(ToKey)))
             {
                 _byTenant.TryRemove(removed, out _);
             }
@@ -65,14 +65,14 @@ internal sealed partial class BacklogMonitor : IHealthCheck
             var failure = $"Failed to list the tenants: {error.Message}";
             LogIfNew(failure, _listFailure);
             _listFailure = failure;
-            return _byTenant.Keys;
+            return [.. _byTenant.Keys];
         }
     }
 
     /// <summary>Reads a tenant's backlog. A database that cannot be read keeps its last known documents.</summary>
-    public async Task<Backlog> MeasureAsync(string tenant, CancellationToken cancellationToken)
+    public async Task<Backlog> MeasureAsync(string? tenant, CancellationToken cancellationToken)
     {
-        var backlog = _byTenant.GetValueOrDefault(tenant, Backlog.Empty);
+        var backlog = _byTenant.GetValueOrDefault(ToKey(tenant), Backlog.Empty);
         try
         {
             backlog = await ReadAsync(tenant, cancellationToken).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed partial class BacklogMonitor : IHealthCheck
             backlog = backlog with { Failure = failure };
         }
 
-        _byTenant[tenant] = backlog;
+        _byTenant[ToKey(tenant)] = backlog;
         return backlog;
     }
 
@@ -117,7 +117,7 @@ internal sealed partial class BacklogMonitor : IHealthCheck
             yield return backlog.Failure;
         }
 
-        foreach (var problem in _numberer.Workers.Select(worker => worker.VisibilityProblem).OfType<string>())
+        if (_numberer.VisibilityProblem is { } problem)
         {
             yield return problem;
         }
@@ -145,11 +145,13 @@ internal sealed partial class BacklogMonitor : IHealthCheck
 
     private Backlog GetTotal()
     {
+        // Several tenants can see the same documents.
         var parts = _byTenant.Values;
-        return new Backlog([.. parts.SelectMany(part => part.Groups)], _listFailure ?? parts.Min(part => part.Failure));
+        var groups = parts.SelectMany(part => part.Groups).DistinctBy(group => group with { Count = 0, Error = null });
+        return new Backlog([.. groups], _listFailure ?? parts.Min(part => part.Failure));
     }
 
-    private async Task<Backlog> ReadAsync(string tenant, CancellationToken cancellationToken)
+    private async Task<Backlog> ReadAsync(string? tenant, CancellationToken cancellationToken)
     {
         var store = _numberer.OpenStore(tenant);
         await using var disposal = store.ConfigureAwait(false);
@@ -165,10 +167,18 @@ internal sealed partial class BacklogMonitor : IHealthCheck
         }
     }
 
+    private static string ToKey(string? tenant) => tenant ?? "";
+
     private static IQueryable<Backlog.Group> QueryGroups(IQueryable<NumberingRecord> rows) =>
         rows.Where(row => row.State == NumberState.Pending || row.State == NumberState.Rejected)
-            .GroupBy(row => new { row.State, row.Sequence })
+            .GroupBy(row => new
+            {
+                row.State,
+                row.Tenant,
+                row.Sequence,
+            })
             .Select(group => new Backlog.Group(
+                group.Key.Tenant,
                 group.Key.Sequence!,
                 group.Key.State,
                 group.LongCount(),

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -11,20 +12,60 @@ namespace Ordo.EntityFrameworkCore;
 /// The application's context cannot serve here. It may have unsaved changes, and the application uses or disposes of it
 /// as soon as it stops waiting for the numbers.
 /// </remarks>
-internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScope scope, string tenant)
-    : IAsyncDisposable
+internal sealed class DocumentStore : IAsyncDisposable
 {
     public const int BatchSize = 200;
 
-    private readonly HashSet<object> _editedByCallbacks = new(ReferenceEqualityComparer.Instance);
-    private DbContext? _context;
-    private bool _hasRunCallback;
+    private const string CallbackSavepoint = "ordo_callback";
 
-    public string Tenant => tenant;
+    private readonly NumberingSettings _settings;
+    private readonly AsyncServiceScope _scope;
+    private readonly ExecutionContext? _tenantContext;
 
-    public DbContext Context => _context ??= ResolveContext();
+    /// <summary>Sets the tenant, and creates the context.</summary>
+    /// <remarks>
+    /// The application may keep its tenant in an <see cref="AsyncLocal{T}"/>. The value that is set here lasts only
+    /// until the calling asynchronous method returns or yields. That method must therefore do all the work with this
+    /// store, or call <see cref="RestoreTenant"/>.
+    /// </remarks>
+    /// <param name="tenant">Null for a context without a tenant.</param>
+    public DocumentStore(NumberingSettings settings, AsyncServiceScope scope, string? tenant)
+    {
+        (_settings, _scope, Tenant) = (settings, scope, tenant);
+        try
+        {
+            if (tenant is not null)
+            {
+                settings.SetTenant?.Invoke(Services, tenant);
+            }
+
+            Context = (DbContext)Services.GetRequiredService(settings.ContextType);
+        }
+        catch
+        {
+            _ = scope.DisposeAsync().AsTask();
+            throw;
+        }
+
+        _tenantContext = ExecutionContext.Capture();
+    }
+
+    public string? Tenant { get; }
+
+    public DbContext Context { get; }
+
+    public IServiceProvider Services => _scope.ServiceProvider;
 
     private RoundQueries Queries => RoundQueries.For(Context.Model);
+
+    /// <summary>Makes this store's tenant the current one again, after a <c>yield</c> or another store.</summary>
+    public void RestoreTenant()
+    {
+        if (_tenantContext is not null)
+        {
+            ExecutionContext.Restore(_tenantContext);
+        }
+    }
 
     /// <summary>Runs work without the context's execution strategy, which would forbid its transactions.</summary>
     public Task RunWithoutRetriesAsync(Func<Task> work) => new SingleAttemptStrategy(Context).ExecuteAsync(work);
@@ -63,12 +104,38 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
             .ConfigureAwait(false);
     }
 
-    /// <summary>Earlier dates come first, because a chronological sequence would otherwise move them.</summary>
-    public ValueTask<List<DocumentEntry>> LoadPendingAsync(string sequence, CancellationToken cancellationToken) =>
-        ReadAsync(type => Queries.Documents[type].Pending(Context, sequence))
-            .OrderBy(document => (document.Original.Date, document.Original.Timestamp))
-            .Take(BatchSize)
-            .ToListAsync(cancellationToken);
+    /// <summary>
+    /// Returns the next pending documents of a sequence. One query reads them and the sequence's row.
+    /// </summary>
+    /// <remarks>Earlier dates come first, because a chronological sequence would otherwise move them.</remarks>
+    /// <returns>
+    /// The documents, and the timestamp of the sequence's row. The timestamp is null if that row is missing or has an
+    /// open batch. It was not read later than any of the documents.
+    /// </returns>
+    public async Task<(List<DocumentEntry> Documents, long? ClosedBatchTimestamp)> LoadPendingAsync(
+        string sequence,
+        CancellationToken cancellationToken
+    )
+    {
+        List<DocumentEntry> documents = [];
+        long? timestamp = null;
+        foreach (var type in DocumentType.GetAll(Context.Model))
+        {
+            var rows = Queries.Documents[type].Pending(Context, sequence);
+            await foreach (var row in rows.WithCancellation(cancellationToken).ConfigureAwait(false))
+            {
+                timestamp = documents.Count == 0 ? row.ClosedBatchTimestamp : timestamp;
+                documents.Add(new DocumentEntry(Context.Entry(row.Entity), type));
+            }
+        }
+
+        if (documents.Count > 1)
+        {
+            documents = [.. documents.OrderBy(row => (row.Original.Date, row.Original.Timestamp)).Take(BatchSize)];
+        }
+
+        return (documents, timestamp);
+    }
 
     /// <summary>Returns the document of a series whose number was stored last, in any period.</summary>
     public ValueTask<DocumentEntry?> FindLastAsync(
@@ -102,6 +169,8 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
     /// </summary>
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
+        Context.GetService<TransactionGuard>().ThrowIfTransactionHasEnded(Context);
+
         // A failure rolls back the whole transaction, so a savepoint would only cost round trips.
         Context.Database.AutoSavepointsEnabled = false;
         Context.ChangeTracker.DetectChanges();
@@ -127,9 +196,23 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
     public async Task RunCallbackAsync(Func<Task> callback, CancellationToken cancellationToken)
     {
         await WriteAsync(cancellationToken).ConfigureAwait(false);
-        _hasRunCallback = true;
         Context.Database.AutoSavepointsEnabled = true;
+
+        // The callback can end the transaction without EF Core, for example with SQL. It can also catch an SQL error,
+        // after which PostgreSQL silently turns the commit into a rollback. In both cases, the release of this
+        // savepoint fails, and nothing more is written.
+        var transaction = Context.Database.CurrentTransaction!;
+        await transaction.CreateSavepointAsync(CallbackSavepoint, cancellationToken).ConfigureAwait(false);
         await callback().ConfigureAwait(false);
+        try
+        {
+            await transaction.ReleaseSavepointAsync(CallbackSavepoint, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is DbException { IsTransient: false } or InvalidOperationException)
+        {
+            throw TransactionGuard.CreateError(error);
+        }
+
         Context.ChangeTracker.DetectChanges();
         if (Context.ChangeTracker.HasChanges())
         {
@@ -138,28 +221,50 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
         }
     }
 
-    public async Task CommitAsync(IDbContextTransaction transaction, CancellationToken cancellationToken)
+    /// <summary>Returns the sequence for a row that names none, or null if the rule cannot determine it.</summary>
+    public string? FindSequenceByRule(DocumentEntry document)
     {
-        await WriteAsync(cancellationToken).ConfigureAwait(false);
-        if (_hasRunCallback)
+        try
         {
-            // If a callback has caught an SQL error, PostgreSQL silently turns the commit into a rollback. A query
-            // fails instead.
-            await Context.Set<NumberingBatch>().AnyAsync(cancellationToken).ConfigureAwait(false);
+            // With shared tables, this context may belong to another tenant than the row.
+            var rule = _settings.GetRule(document.Entry.Entity);
+            var isAmbiguous = rule.SequenceUsesContext && _settings.HasSharedTables;
+            return isAmbiguous ? null : rule.GetSequence!(document.Entry.Entity, Context);
         }
-
-        await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+        catch (Exception)
+        {
+            return null; // For example, the rule uses a column that the import has left empty.
+        }
     }
 
-    /// <summary>Returns whether the application's functions may have changed a document.</summary>
-    public bool MayBeEdited(DocumentEntry document) =>
-        settings.GetRule(document.Entry.Entity).Chain is not null || _editedByCallbacks.Contains(document.Entry.Entity);
+    /// <summary>Rejects imported numbers that the unique index and all checks of a sequence would overlook.</summary>
+    /// <param name="sequences">The sequences that matter, or null for all.</param>
+    public async Task ThrowIfImportIsUnadoptedAsync(IReadOnlyCollection<string>? sequences, CancellationToken token)
+    {
+        var imports = QueryAsync(type => type.QueryUnadopted(Context));
+        await foreach (var document in imports.WithCancellation(token).ConfigureAwait(false))
+        {
+            var sequence = FindSequenceByRule(document);
+            if (sequences is null || sequence is null || sequences.Contains(sequence))
+            {
+                var owner = sequence is null
+                    ? "UseSequence() cannot determine its sequence"
+                    : $"it belongs to '{sequence}'";
+                throw new InvalidOperationException(
+                    $"The imported {document.Entry.Metadata.DisplayName()} {document.Original.Number} has not been "
+                        + $"adopted, and {owner}. Its number could be repeated. Adopt it with PlanImportAsync()."
+                );
+            }
+
+            document.Entry.State = EntityState.Detached;
+        }
+    }
 
     /// <summary>Forgets all loaded rows and unwritten changes.</summary>
-    public void Clear() => _context?.ChangeTracker.Clear();
+    public void Clear() => Context.ChangeTracker.Clear();
 
     /// <summary>The scope owns the context. A second disposal would reset a pooled one for its next user.</summary>
-    public ValueTask DisposeAsync() => scope.DisposeAsync();
+    public ValueTask DisposeAsync() => _scope.DisposeAsync();
 
     /// <summary>Runs a query for each document type in turn, and tracks the results.</summary>
     public IAsyncEnumerable<DocumentEntry> QueryAsync(Func<DocumentType, IQueryable<object>> query) =>
@@ -170,14 +275,6 @@ internal sealed class DocumentStore(NumberingSettings settings, AsyncServiceScop
             .GetAll(Context.Model)
             .ToAsyncEnumerable()
             .SelectMany(read, (type, entity) => new DocumentEntry(Context.Entry(entity), type));
-
-    private DbContext ResolveContext()
-    {
-        var context = settings.ResolveContext(scope.ServiceProvider, tenant);
-        context.SavingChanges += (_, _) =>
-            _editedByCallbacks.UnionWith(ChangedDocuments.Find(context).Select(document => document.Entry.Entity));
-        return context;
-    }
 
     /// <summary>Suspends the context's own execution strategy, as any enclosing strategy does.</summary>
     private sealed class SingleAttemptStrategy(DbContext context)

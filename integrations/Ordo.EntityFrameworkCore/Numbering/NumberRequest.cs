@@ -1,4 +1,3 @@
-using System.Globalization;
 using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
@@ -21,12 +20,13 @@ internal static class NumberRequest
     public static async Task<RequestOutcome> SendAsync(
         IOrdoClient client,
         DocumentEntry document,
+        DocumentRule rule,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            return await IssueAsync(client, document.Original, GetReference(document), cancellationToken)
+            return await IssueAsync(client, document.Original, GetReference(document, rule), cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (Exception error) when (IsCausedByDocument(error))
@@ -47,21 +47,15 @@ internal static class NumberRequest
                         or OrdoErrorCode.NumberVoided,
                 };
 
-    /// <summary>Returns the primary key as the database stores it, or null if Ordo would reject it.</summary>
-    private static string? GetReference(DocumentEntry document)
+    /// <summary>The default is the primary key, or null if Ordo would reject that.</summary>
+    private static string? GetReference(DocumentEntry document, DocumentRule rule)
     {
-        var entry = document.Entry;
-        var parts = entry
-            .Metadata.FindPrimaryKey()!
-            .Properties.Select(property =>
-            {
-                var value = entry.CurrentValues[property];
-                value = property.GetValueConverter()?.ConvertToProvider(value) ?? value;
-                return value is byte[] bytes
-                    ? Convert.ToHexString(bytes)
-                    : Convert.ToString(value, CultureInfo.InvariantCulture);
-            });
-        var text = string.Join(',', parts).ReplaceLineEndings(" ").Trim();
+        if (rule.GetReference is { } getReference)
+        {
+            return getReference(document.Entry.Entity);
+        }
+
+        var text = document.FormatPrimaryKey().ReplaceLineEndings(" ").Trim();
         return text.Length is > 0 and <= MaxReferenceLength && !text.Any(char.IsControl) ? text : null;
     }
 

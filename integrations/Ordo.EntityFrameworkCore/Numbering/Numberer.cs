@@ -21,7 +21,8 @@ internal sealed partial class Numberer(
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _batchSlots = new(MaxConcurrentBatches);
 #pragma warning restore CA2213
-    private readonly ConcurrentDictionary<(string Tenant, string Sequence), SequenceWorker> _workers = new();
+    private readonly ConcurrentDictionary<(string? Tenant, string Sequence), SequenceWorker> _workers = new();
+    private int _hasCheckedSharedTables;
 
     public NumberingSettings Settings => settings;
 
@@ -29,7 +30,8 @@ internal sealed partial class Numberer(
 
     public TimeProvider Clock => clock;
 
-    public IEnumerable<SequenceWorker> Workers => _workers.Values;
+    /// <summary>Reports a committed document that was not found, until the process restarts.</summary>
+    public string? VisibilityProblem { get; private set; }
 
     public Timestamps Timestamps { get; } = new(clock);
 
@@ -37,31 +39,72 @@ internal sealed partial class Numberer(
 
     public CommitWait CommitWait { get; } = new(settings.MaxWait);
 
-    public DocumentStore OpenStore(string tenant) => new(settings, scopes.CreateAsyncScope(), tenant);
+    /// <inheritdoc cref="DocumentStore(NumberingSettings, AsyncServiceScope, string)"/>
+    public DocumentStore OpenStore(string? tenant) => new(settings, scopes.CreateAsyncScope(), tenant);
 
-    public async Task<List<string>> ListTenantsAsync(CancellationToken cancellationToken)
+    /// <summary>Returns tenants whose contexts together see all documents. Null stands for no tenant.</summary>
+    public async Task<List<string?>> ListTenantsAsync(CancellationToken cancellationToken)
     {
+        if (settings.ListTenants is not { } list)
+        {
+            return [null];
+        }
+
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            return await settings
-                .ListTenants(scope.ServiceProvider)
-                .ToListAsync(cancellationToken)
-                .ConfigureAwait(false);
+            return
+            [
+                .. await list(scope.ServiceProvider).Distinct().ToListAsync(cancellationToken).ConfigureAwait(false),
+            ];
         }
     }
 
-    public SequenceWorker GetWorker(string tenant, string sequence) =>
-        _workers.GetOrAdd((tenant, sequence), key => new SequenceWorker(
+    /// <remarks>Tenants with shared tables also share the worker of a common sequence, instead of competing.</remarks>
+    public SequenceWorker GetWorker(string? tenant, string sequence) =>
+        _workers.GetOrAdd((settings.HasSharedTables ? null : tenant, sequence), key => new SequenceWorker(
             this,
-            key.Tenant,
             key.Sequence,
             logger,
             _stopping.Token
         ));
 
+    public void ReportMissingDocument(string sequence, string? tenant)
+    {
+        if (VisibilityProblem is null)
+        {
+            VisibilityProblem =
+                $"A committed document of '{sequence}' was not found through a new {settings.Describe(tenant)}, so it "
+                + "may get no number. If each tenant has its own database, schema or row-level security, call "
+                + "UseTenants() with a list of the tenants in AddOrdoNumbering(), or correct that call.";
+            LogProblem(VisibilityProblem);
+        }
+    }
+
+    /// <summary>
+    /// Checks once that a context without a tenant can see a tenant's document, as shared tables imply.
+    /// </summary>
+    /// <remarks>
+    /// With row-level security, numbering would seem to work. However, nothing would find the documents that a crash
+    /// has left pending, and a reconciliation would see no rows.
+    /// </remarks>
+    public async Task CheckSharedTablesOnceAsync(string sequence, Guid key)
+    {
+        if (!settings.HasSharedTables || Interlocked.Exchange(ref _hasCheckedSharedTables, 1) == 1)
+        {
+            return;
+        }
+
+        var store = OpenStore(tenant: null);
+        await using var disposal = store.ConfigureAwait(false);
+        if (!await store.Context.AnyRecordAsync(row => row.Key == key, _stopping.Token).ConfigureAwait(false))
+        {
+            ReportMissingDocument(sequence, tenant: null);
+        }
+    }
+
     /// <summary>Runs work with a new context of a tenant.</summary>
-    public async Task UseStoreAsync(string tenant, Func<DocumentStore, Task> work)
+    public async Task UseStoreAsync(string? tenant, Func<DocumentStore, Task> work)
     {
         await _batchSlots.WaitAsync(_stopping.Token).ConfigureAwait(false);
         try
@@ -80,4 +123,7 @@ internal sealed partial class Numberer(
 
     [LoggerMessage(LogLevel.Error, "Failed to copy the stored values to the entity with the key {Key}. Reload it.")]
     public partial void LogEntityNotUpdated(Exception error, Guid key);
+
+    [LoggerMessage(LogLevel.Error, "{Problem}")]
+    private partial void LogProblem(string problem);
 }

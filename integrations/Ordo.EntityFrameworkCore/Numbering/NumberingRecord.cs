@@ -11,12 +11,18 @@ internal sealed record NumberingRecord
 {
     public const int MaxErrorLength = 1000;
 
+    /// <summary>The longest name of a sequence or a tenant.</summary>
+    public const int MaxNameLength = 200;
+
     /// <summary>The ID of an imported number that Ordo can never issue. Other imports have none.</summary>
     public const long LegacyId = 0;
 
     public NumberState State { get; init; }
 
     public string? Sequence { get; init; }
+
+    /// <summary>The tenant that the document had when it became final, or null without <c>UseTenants</c>.</summary>
+    public string? Tenant { get; init; }
 
     public string? Series { get; init; }
 

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
 
@@ -33,17 +34,59 @@ internal sealed partial class NumberingRound(
     /// <exception cref="DbUpdateConcurrencyException">Another instance was faster, or a row was edited.</exception>
     public async Task RunAsync(List<DocumentEntry> documents)
     {
+        ThrowIfContextHasOtherTenant();
         var register = await numberer.Sequences.PrepareAsync(store, documents, cancellationToken).ConfigureAwait(false);
         if (batch.Keys is null)
         {
-            await WriteBatchAsync(string.Join(' ', documents.Select(document => document.Key))).ConfigureAwait(false);
+            batch.Keys = string.Join(' ', documents.Select(document => document.Key));
+            batch.AdvanceTimestamp(numberer.Timestamps.Now);
+            await store.WriteAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        var requests = documents.Select(document =>
-            NumberRequest.SendAsync(numberer.Client, document, cancellationToken)
-        );
-        var outcomes = await Task.WhenAll(requests).ConfigureAwait(false);
+        var outcomes = await Task.WhenAll(documents.Select(RequestAsync)).ConfigureAwait(false);
+        await StoreAllAsync(documents, outcomes, register).ConfigureAwait(false);
+        await RunOnCommittedAsync().ConfigureAwait(false);
+    }
 
+    private void ThrowIfContextHasOtherTenant()
+    {
+        if (
+            store.Tenant is { } expected
+            && numberer.Settings.GetTenant!(store.Context) is var actual
+            && actual != expected
+        )
+        {
+            throw new InvalidOperationException(
+                $"The package has set the tenant '{expected}', but the new context has the tenant '{actual}'. Correct "
+                    + "setTenant in UseTenants(). A pooled context must get its tenant each time it is rented."
+            );
+        }
+    }
+
+    private Task<RequestOutcome> RequestAsync(DocumentEntry document)
+    {
+        // Without a known tenant, the document belongs to whichever context sees it. That is wrong for shared tables.
+        var settings = numberer.Settings;
+        var rule = settings.GetRule(document.Entry.Entity);
+        if (
+            settings.UsesTenants
+            && rule.HasCallbacks
+            && settings.FindTenant(document) is null
+            && QueryFilters.FindTypeFilteredByContext(store.Context.Model) is not null
+        )
+        {
+            const string Reason =
+                "It became final before UseTenants() was configured, so its callbacks could run as another tenant. Call "
+                + "RetryNumbering() in a context of its tenant.";
+            return Task.FromResult<RequestOutcome>(new RequestOutcome.Rejected(Reason));
+        }
+
+        return NumberRequest.SendAsync(numberer.Client, document, rule, cancellationToken);
+    }
+
+    /// <summary>Stores all outcomes and closes the batch, in one transaction.</summary>
+    private async Task StoreAllAsync(List<DocumentEntry> documents, RequestOutcome[] outcomes, RegisterInfo register)
+    {
         var transaction = await store.Context.Database.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
         await using var disposal = transaction.ConfigureAwait(false);
 
@@ -51,34 +94,71 @@ internal sealed partial class NumberingRound(
         var timestamp = batch.AdvanceTimestamp(
             Math.Max(numberer.Timestamps.Now, documents.Max(document => document.Original.Timestamp))
         );
-        batch.Timestamp += documents.Count;
-        await WriteBatchAsync(keys: null).ConfigureAwait(false);
-        await CheckReplayedAsync(documents, outcomes, register).ConfigureAwait(false);
+        batch.Timestamp += documents.Count + 1;
+        batch.Keys = null;
 
-        // Retries can reorder the requests of a batch.
-        foreach (var (document, outcome) in documents.Zip(outcomes).OrderBy(pair => GetOrder(pair.Second, register)))
+        // An instance that loses the compare-and-swap must not run a callback, or log a result. If there is nothing of
+        // that kind, the swap shares its round trip with the documents, and a conflict rolls back both.
+        if (
+            documents.Exists(document => numberer.Settings.GetRule(document.Entry.Entity).HasCallbacks)
+            || !Array.TrueForAll(outcomes, outcome => outcome is RequestOutcome.Issued { IsReplayed: false })
+        )
         {
-            await StoreAsync(document, outcome, ++timestamp, register).ConfigureAwait(false);
-            if (documents.Exists(other => other.Entry.State == EntityState.Detached))
-            {
-                throw new InvalidOperationException("A callback has detached a document. Do not clear its context.");
-            }
+            await store.WriteAsync(cancellationToken).ConfigureAwait(false);
+            await CheckReplayedAsync(documents, outcomes, register).ConfigureAwait(false);
         }
 
-        await store.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
+        var guard = store.Context.GetService<TransactionGuard>();
+        guard.IsActive = true;
+        try
+        {
+            // Retries can reorder the requests of a batch.
+            foreach (
+                var (document, outcome) in documents.Zip(outcomes).OrderBy(pair => GetOrder(pair.Second, register))
+            )
+            {
+                await StoreAsync(document, outcome, ++timestamp, register).ConfigureAwait(false);
+                if (documents.Exists(other => other.Entry.State == EntityState.Detached))
+                {
+                    throw new InvalidOperationException(
+                        "A callback has detached a document. Do not clear its context."
+                    );
+                }
+            }
+
+            await store.WriteAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            guard.IsActive = false;
+        }
+
+        await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task RunOnCommittedAsync()
+    {
+        if (numberer.Settings.OnCommitted is not { } callback)
+        {
+            return;
+        }
+
+        using var timeout = new CancellationTokenSource(CallbackTimeout, numberer.Clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            await callback(store.Services, linked.Token).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            LogOnCommittedFailed(logger, error, batch.Sequence);
+        }
     }
 
     private static (DateOnly PeriodStart, long Id) GetOrder(RequestOutcome outcome, RegisterInfo register) =>
         outcome is RequestOutcome.Issued { Number: var number }
             ? (Period.Containing(number.Date, register).First, number.Id)
             : default;
-
-    private Task WriteBatchAsync(string? keys)
-    {
-        batch.Keys = keys;
-        batch.AdvanceTimestamp(numberer.Timestamps.Now);
-        return store.WriteAsync(cancellationToken);
-    }
 
     /// <summary>Rejects replayed numbers that no longer fit, because they predate a restore or a rejection.</summary>
     private async Task CheckReplayedAsync(
@@ -179,7 +259,7 @@ internal sealed partial class NumberingRound(
                 LogChainSkips(logger, batch.Sequence, last.Number, record.Number);
             }
 
-            await chain(entity, previous?.Entry.Entity, store.Context, linked.Token).ConfigureAwait(false);
+            await chain(entity, previous?.Entry.Entity, store, linked.Token).ConfigureAwait(false);
             document.Write(record); // The function must not change what the register shows.
         }
 
@@ -187,7 +267,7 @@ internal sealed partial class NumberingRound(
         if (rule.OnNumbered is { } callback)
         {
             await store
-                .RunCallbackAsync(() => callback(entity, store.Context, linked.Token), cancellationToken)
+                .RunCallbackAsync(() => callback(entity, store, linked.Token), cancellationToken)
                 .ConfigureAwait(false);
         }
     }
@@ -200,4 +280,7 @@ internal sealed partial class NumberingRound(
 
     [LoggerMessage(LogLevel.Warning, "The number {Number} of '{Sequence}' is out of order. {Last} is already stored.")]
     private static partial void LogOutOfOrder(ILogger logger, string number, string sequence, string? last);
+
+    [LoggerMessage(LogLevel.Error, "OnCommitted() has failed for a batch of '{Sequence}'. Its numbers are stored.")]
+    private static partial void LogOnCommittedFailed(ILogger logger, Exception error, string sequence);
 }

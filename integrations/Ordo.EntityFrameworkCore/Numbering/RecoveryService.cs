@@ -8,7 +8,20 @@ namespace Ordo.EntityFrameworkCore;
 /// <remarks>An unreachable database occupies one worker, and the others continue.</remarks>
 internal sealed class RecoveryService(Numberer numberer, BacklogMonitor monitor, TimeProvider clock) : BackgroundService
 {
-    private readonly WorkQueue<string> _tenants = new();
+    private readonly TenantQueue _tenants = new();
+
+    /// <summary>Fails the start of the application if its callbacks could silently miss rows.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (numberer.Settings.HasCallbacksWithoutTenant)
+        {
+            var store = numberer.OpenStore(tenant: null);
+            await using var disposal = store.ConfigureAwait(false);
+            numberer.Settings.ThrowIfCallbacksNeedTenant(store.Context.Model);
+        }
+
+        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
@@ -28,7 +41,7 @@ internal sealed class RecoveryService(Numberer numberer, BacklogMonitor monitor,
         } while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false));
     }
 
-    private async Task FindPendingSequencesAsync(string tenant, CancellationToken cancellationToken)
+    private async Task FindPendingSequencesAsync(string? tenant, CancellationToken cancellationToken)
     {
         var backlog = await monitor.MeasureAsync(tenant, cancellationToken).ConfigureAwait(false);
         if (backlog.Failure is not null)
@@ -37,41 +50,43 @@ internal sealed class RecoveryService(Numberer numberer, BacklogMonitor monitor,
         }
 
         // The random order spreads several instances over different sequences.
-        foreach (var sequence in backlog.PendingSequences.Shuffle())
+        foreach (var group in backlog.InState(NumberState.Pending).Shuffle())
         {
-            numberer.GetWorker(tenant, sequence).Wake();
+            var owner = numberer.Settings.UsesTenants ? group.Tenant ?? tenant : null;
+            numberer.GetWorker(owner, group.Sequence).Wake(owner);
         }
     }
 
-    /// <summary>A queue that ignores an item that is already waiting or in progress, which bounds its length.</summary>
-    private sealed class WorkQueue<T>
-        where T : notnull
+    /// <summary>
+    /// A queue that ignores a tenant that is already waiting or in progress, which bounds its length.
+    /// </summary>
+    private sealed class TenantQueue
     {
         private const int WorkerCount = 8;
 
-        private readonly Channel<T> _waiting = Channel.CreateUnbounded<T>();
-        private readonly ConcurrentDictionary<T, bool> _unfinished = new();
+        private readonly Channel<string?> _waiting = Channel.CreateUnbounded<string?>();
+        private readonly ConcurrentDictionary<string, bool> _unfinished = new(StringComparer.Ordinal);
 
-        public void Add(T item)
+        public void Add(string? tenant)
         {
-            if (_unfinished.TryAdd(item, value: true))
+            if (_unfinished.TryAdd(tenant ?? "", value: true))
             {
-                _waiting.Writer.TryWrite(item);
+                _waiting.Writer.TryWrite(tenant);
             }
         }
 
         /// <param name="processAsync">Handles its own failures, except for the cancellation.</param>
-        public Task RunAsync(Func<T, Task> processAsync, CancellationToken cancellationToken)
+        public Task RunAsync(Func<string?, Task> processAsync, CancellationToken cancellationToken)
         {
             return Task.WhenAll(Enumerable.Range(0, WorkerCount).Select(_ => RunWorkerAsync()));
 
             async Task RunWorkerAsync()
             {
-                await foreach (var item in _waiting.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+                await foreach (var tenant in _waiting.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    await processAsync(item).ConfigureAwait(false);
-                    _unfinished.TryRemove(item, out _);
+                    await processAsync(tenant).ConfigureAwait(false);
+                    _unfinished.TryRemove(tenant ?? "", out _);
                 }
             }
         }

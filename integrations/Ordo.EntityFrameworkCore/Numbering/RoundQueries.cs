@@ -46,6 +46,14 @@ internal sealed class RoundQueries(IModel model)
                     .OrderBy(row => EF.Property<DateOnly?>(row, dateProperty))
                     .ThenBy(row => EF.Property<long>(row, Columns.Timestamp))
                     .Take(DocumentStore.BatchSize)
+                    .Select(row => new PendingRow(
+                        row,
+                        context
+                            .Set<NumberingBatch>()
+                            .Where(batch => batch.Sequence == sequence && batch.Keys == null)
+                            .Select(batch => (long?)batch.Timestamp)
+                            .FirstOrDefault()
+                    ))
         );
         var last = EF.CompileAsyncQuery(
             (DbContext context, string sequence, string? series) =>
@@ -65,7 +73,10 @@ internal sealed class RoundQueries(IModel model)
     /// <param name="Pending">Returns the first batch of a sequence's pending documents.</param>
     /// <param name="Last">Returns the document that was stored last in a sequence and series.</param>
     internal sealed record DocumentQueries(
-        Func<DbContext, string, IAsyncEnumerable<object>> Pending,
+        Func<DbContext, string, IAsyncEnumerable<PendingRow>> Pending,
         Func<DbContext, string, string?, IAsyncEnumerable<object>> Last
     );
+
+    /// <param name="ClosedBatchTimestamp">Null if the sequence has an open batch, or has never had one.</param>
+    internal sealed record PendingRow(object Entity, long? ClosedBatchTimestamp);
 }

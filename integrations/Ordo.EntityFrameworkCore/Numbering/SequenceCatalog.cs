@@ -62,7 +62,7 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             return;
         }
 
-        await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+        await store.ThrowIfImportIsUnadoptedAsync([record.Sequence!], cancellationToken).ConfigureAwait(false);
         var highest = await store
             .FindHighestAsync(name, record.Series, period, cancellationToken)
             .ConfigureAwait(false);
@@ -172,7 +172,7 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         CancellationToken cancellationToken
     )
     {
-        await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+        await store.ThrowIfImportIsUnadoptedAsync([record.Sequence!], cancellationToken).ConfigureAwait(false);
         var documents = await store.LoadAsync([record.Key!.Value], cancellationToken).ConfigureAwait(false);
         var entity = documents.Single().Entry.Entity;
         var options = settings.GetRule(entity).GetOptions?.Invoke(entity, store.Context)
@@ -206,5 +206,5 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         }
     }
 
-    private sealed record Counter(string Tenant, string Sequence, string? Series, Period Period);
+    private sealed record Counter(string? Tenant, string Sequence, string? Series, Period Period);
 }

@@ -4,10 +4,12 @@ using Microsoft.Extensions.Logging;
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>Runs the rounds of one sequence in one database, and passes their results to waiting commits.</summary>
-/// <remarks>This is group commit. The documents that are committed during one round share the next.</remarks>
+/// <remarks>
+/// This is group commit. The documents that are committed during one round share the next. A batch
+/// contains the documents of one tenant only, and is stored through a context of that tenant.
+/// </remarks>
 internal sealed partial class SequenceWorker(
     Numberer numberer,
-    string tenant,
     string sequence,
     ILogger logger,
     CancellationToken stopping
@@ -32,12 +34,15 @@ internal sealed partial class SequenceWorker(
     private int _foreignBatchPollCount;
     private string? _lastFailure;
 
-    /// <summary>Reports a committed document that was not found, until the process restarts.</summary>
-    public string? VisibilityProblem { get; private set; }
+    /// <summary>The tenant of the latest caller, which usually owns the next batch.</summary>
+    private string? _callerTenant;
+
+    /// <summary>The owner of the next batch, if the previous round has seen that it is another tenant.</summary>
+    private string? _nextTenant;
 
     /// <summary>Starts numbering committed documents. The result of a document is null if it is unknown.</summary>
     /// <param name="mayBeMissing">Whether the transaction has rolled back to a savepoint.</param>
-    public List<Task<RowChange?>> Enqueue(IEnumerable<Guid> keys, bool mayBeMissing)
+    public List<Task<RowChange?>> Enqueue(string? tenant, IEnumerable<Guid> keys, bool mayBeMissing)
     {
         List<Task<RowChange?>> results = [];
         lock (_lock)
@@ -49,14 +54,20 @@ internal sealed partial class SequenceWorker(
                 results.Add(isAdded ? waiter.Result.Task : Task.FromResult<RowChange?>(null));
             }
 
-            Wake();
+            Wake(tenant);
         }
 
         return results;
     }
 
-    /// <summary>Ensures that another round starts.</summary>
-    public void Wake()
+    /// <summary>Ensures that another round starts, and names a tenant that has pending documents.</summary>
+    public void Wake(string? tenant)
+    {
+        Volatile.Write(ref _callerTenant, tenant);
+        Wake();
+    }
+
+    private void Wake()
     {
         lock (_lock)
         {
@@ -82,15 +93,21 @@ internal sealed partial class SequenceWorker(
         while (BeginRound() is { } awaited)
         {
             Dictionary<Guid, RowChange?> results = [];
+            var tenant = _nextTenant ?? Volatile.Read(ref _callerTenant);
+            _nextTenant = null;
             try
             {
                 await numberer
                     .UseStoreAsync(tenant, store => RunRoundAsync(store, awaited, results))
                     .ConfigureAwait(false);
+                if (results.FirstOrDefault(result => result.Value is not null) is { Value: not null, Key: var found })
+                {
+                    await numberer.CheckSharedTablesOnceAsync(sequence, found).ConfigureAwait(false);
+                }
             }
             catch (Exception error)
             {
-                LogIfNew(error);
+                LogIfNew(error, tenant);
                 awaited.ForEach(waiter => results.TryAdd(waiter.Key, null));
             }
 
@@ -129,7 +146,7 @@ internal sealed partial class SequenceWorker(
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
             hasFailed = true;
-            LogIfNew(error);
+            LogIfNew(error, store.Tenant);
             numberer.Sequences.Forget(sequence);
             await RecordFailureAsync(store, Describe(error)).ConfigureAwait(false);
         }
@@ -139,6 +156,11 @@ internal sealed partial class SequenceWorker(
             .Where(waiter => !results.ContainsKey(waiter.Key))
             .Take(DocumentStore.BatchSize)
             .ToDictionary();
+        if (others.Count == 0)
+        {
+            return;
+        }
+
         store.Clear();
         foreach (var document in await store.LoadAsync([.. others.Keys], stopping).ConfigureAwait(false))
         {
@@ -155,43 +177,28 @@ internal sealed partial class SequenceWorker(
             results.TryAdd(key, null);
         }
 
-        if (VisibilityProblem is null && others.Values.Any(waiter => !waiter.MayBeMissing))
+        if (others.Values.Any(waiter => !waiter.MayBeMissing))
         {
-            ReportMissingDocument();
+            numberer.ReportMissingDocument(sequence, store.Tenant);
         }
     }
 
     private async Task NumberBatchAsync(DocumentStore store, Dictionary<Guid, RowChange?> results)
     {
-        // The batch is read first. If it is unchanged at the next write, no round has changed the documents either.
-        var batch = await store.LoadBatchAsync(sequence, stopping).ConfigureAwait(false);
-        if (batch.Timestamp != _batchTimestamp)
+        if (await LoadBatchAsync(store).ConfigureAwait(false) is not ({ } batch, [_, ..] loaded))
         {
-            (_batchTimestamp, _conflictCount, _foreignBatchPollCount) = (batch.Timestamp, 0, 0);
-        }
-
-        var isOpen = batch.Keys is not null;
-        var documents = await store.LoadAsync(batch.ParseKeys(), stopping).ConfigureAwait(false);
-        if (isOpen && !await store.IsCurrentAsync(batch, stopping).ConfigureAwait(false))
-        {
-            // The batch was closed meanwhile, so its documents may have been rejected and corrected.
-            Wake();
             return;
         }
 
-        if (isOpen && documents.Count == 0 && _foreignBatchPollCount++ < MaxForeignBatchPolls)
+        // The sequence may serve several tenants, or a context may see documents of other tenants than its own.
+        var wasOpen = batch.Keys is not null;
+        var documents = loaded.TakeWhile(document => GetTenant(document) == store.Tenant).ToList();
+        if (documents.Count < loaded.Count)
         {
-            // Only the context that can see the documents can finish their batch.
-            await Task.Delay(ForeignBatchPollInterval, stopping).ConfigureAwait(false);
-            Wake();
-            return;
-        }
-
-        documents.RemoveAll(document => document.Original.State != NumberState.Pending);
-        if (documents.Count == 0)
-        {
+            // An open batch has several tenants only if it predates UseTenants. It is replaced with a smaller one.
             batch.Keys = null;
-            documents = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
+            _nextTenant = GetTenant(loaded[documents.Count]);
+            Wake();
         }
 
         if (documents.Count == 0)
@@ -204,13 +211,78 @@ internal sealed partial class SequenceWorker(
         numberer.CommitWait.RecordProgress();
         foreach (var (document, before) in documents.Zip(earlierValues))
         {
-            var isComplete = !store.MayBeEdited(document) || RowChange.CanCaptureAll(document);
-            results[document.Key] = new RowChange(before, RowChange.Capture(document), isComplete);
+            results[document.Key] = new RowChange(before, RowChange.Capture(document));
         }
 
-        if (isOpen || documents.Count == DocumentStore.BatchSize)
+        if (wasOpen || loaded.Count == DocumentStore.BatchSize)
         {
             Wake();
+        }
+
+        string? GetTenant(DocumentEntry document) => numberer.Settings.FindTenant(document) ?? store.Tenant;
+    }
+
+    /// <summary>
+    /// Returns the sequence's row, with the documents of its open batch or else the next pending ones.
+    /// </summary>
+    /// <remarks>
+    /// The row is never read later than the documents. If it is unchanged at the next write, no round has changed the
+    /// documents either.
+    /// </remarks>
+    private async Task<(NumberingBatch? Batch, List<DocumentEntry> Documents)> LoadBatchAsync(DocumentStore store)
+    {
+        var (pending, closedTimestamp) = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
+        if (pending.Count == 0)
+        {
+            return (null, []);
+        }
+
+        if (closedTimestamp is { } timestamp)
+        {
+            // This is the usual case, and it needs no further query.
+            OnBatchRead(timestamp);
+            return (
+                store.Context.Attach(new NumberingBatch { Sequence = sequence, Timestamp = timestamp }).Entity,
+                pending
+            );
+        }
+
+        store.Clear();
+        var batch = await store.LoadBatchAsync(sequence, stopping).ConfigureAwait(false);
+        OnBatchRead(batch.Timestamp);
+        var isOpen = batch.Keys is not null;
+        var documents = await store.LoadAsync(batch.ParseKeys(), stopping).ConfigureAwait(false);
+        if (isOpen && !await store.IsCurrentAsync(batch, stopping).ConfigureAwait(false))
+        {
+            // The batch was closed meanwhile, so its documents may have been rejected and corrected.
+            Wake();
+            return (null, []);
+        }
+
+        if (isOpen && documents.Count == 0 && _foreignBatchPollCount++ < MaxForeignBatchPolls)
+        {
+            // Only the context that can see the documents can finish their batch.
+            await Task.Delay(ForeignBatchPollInterval, stopping).ConfigureAwait(false);
+            Wake();
+            return (null, []);
+        }
+
+        documents.RemoveAll(document => document.Original.State != NumberState.Pending);
+        if (documents.Count == 0)
+        {
+            batch.Keys = null;
+            (documents, _) = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
+        }
+
+        return (batch, documents);
+    }
+
+    /// <summary>A new timestamp shows that some instance has made progress, so the limits start over.</summary>
+    private void OnBatchRead(long timestamp)
+    {
+        if (timestamp != _batchTimestamp)
+        {
+            (_batchTimestamp, _conflictCount, _foreignBatchPollCount) = (timestamp, 0, 0);
         }
     }
 
@@ -226,21 +298,13 @@ internal sealed partial class SequenceWorker(
     private async Task RecordFailureAsync(DocumentStore store, string reason)
     {
         store.Clear();
-        foreach (var document in await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false))
+        var (documents, _) = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
+        foreach (var document in documents)
         {
             document.Write(document.Original.WithError(reason));
         }
 
         await store.WriteAsync(stopping).ConfigureAwait(false);
-    }
-
-    private void ReportMissingDocument()
-    {
-        VisibilityProblem =
-            $"A committed document of '{sequence}' was not found through a new {numberer.Settings.Describe(tenant)}, "
-            + "so it gets no number. If each tenant has its own database, schema or row-level security, add or correct "
-            + "UseTenants() in AddOrdoNumbering().";
-        LogNotVisible(logger, VisibilityProblem);
     }
 
     private void Deliver(Dictionary<Guid, RowChange?> results)
@@ -255,7 +319,7 @@ internal sealed partial class SequenceWorker(
         }
     }
 
-    private void LogIfNew(Exception error)
+    private void LogIfNew(Exception error, string? tenant)
     {
         if (!stopping.IsCancellationRequested && Describe(error) != _lastFailure)
         {
@@ -267,9 +331,6 @@ internal sealed partial class SequenceWorker(
 
     [LoggerMessage(LogLevel.Warning, "Numbering '{Sequence}' in {Database} failed. Its documents will be retried.")]
     private static partial void LogFailure(ILogger logger, Exception error, string sequence, string database);
-
-    [LoggerMessage(LogLevel.Error, "{Problem}")]
-    private static partial void LogNotVisible(ILogger logger, string problem);
 
     private sealed record Waiter(TaskCompletionSource<RowChange?> Result, bool MayBeMissing);
 }

@@ -3,18 +3,18 @@ using Microsoft.EntityFrameworkCore;
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>Completes the rows that are older than <c>HasOrdoNumber</c>.</summary>
-internal sealed class Adoption(Numberer numberer)
+internal sealed class Adoption(Numberer numberer, TenantList tenants)
 {
     /// <summary>This is above the column's default, and far below the timestamp of any new document.</summary>
     private const long FirstTimestamp = 2;
 
     /// <summary>It includes rows that are already adopted, so a new plan continues an interrupted order.</summary>
-    private readonly Dictionary<(string Tenant, string Sequence, string Number), DateOnly?> _dates = [];
+    private readonly Dictionary<(string? Tenant, string Sequence, string Number), DateOnly?> _dates = [];
     private readonly Dictionary<(string? Database, string? Table, string Row), string> _sequences = [];
     private readonly HashSet<(string Sequence, string Number)> _legacyNumbers = [];
 
     /// <summary>Adds an imported document to the plan, and returns its sequence.</summary>
-    public string Add(string tenant, DocumentEntry document)
+    public string Add(string? tenant, DocumentEntry document)
     {
         var record = document.Original;
         var sequence = record.Sequence ?? GetSequence(document);
@@ -40,7 +40,9 @@ internal sealed class Adoption(Numberer numberer)
             .Distinct()
             .Index()
             .ToDictionary(pair => pair.Item, pair => FirstTimestamp + pair.Index);
-        await foreach (var store in numberer.OpenEachTenantAsync(cancellationToken).ConfigureAwait(false))
+        await tenants.ForEachAsync(AdoptAllAsync).ConfigureAwait(false);
+
+        async Task AdoptAllAsync(DocumentStore store)
         {
             while (await LoadPageAsync(store, cancellationToken).ConfigureAwait(false) is { Count: > 0 } page)
             {
@@ -88,16 +90,26 @@ internal sealed class Adoption(Numberer numberer)
         {
             State = NumberState.Numbered,
             Sequence = sequence,
+            Tenant = numberer.Settings.FindTenant(document),
             Timestamp = timestamp,
             Id = _legacyNumbers.Contains((sequence, record.Number)) ? NumberingRecord.LegacyId : null,
         };
     }
 
     /// <summary>Query filters are ignored, so a rule that reads the context could claim another tenant's row.</summary>
-    private string GetSequence(DocumentEntry document)
+    public string GetSequence(DocumentEntry document)
     {
         var (entry, record) = (document.Entry, document.Original);
-        var sequence = numberer.Settings.GetRule(entry.Entity).GetSequence!(entry.Entity, entry.Context);
+        var rule = numberer.Settings.GetRule(entry.Entity);
+        if (rule.SequenceUsesContext && numberer.Settings.HasSharedTables)
+        {
+            throw new InvalidOperationException(
+                $"The sequence of the document {record.Number} depends on the context, which has no tenant here. In "
+                    + "UseSequence(), take the tenant from the document."
+            );
+        }
+
+        var sequence = rule.GetSequence!(entry.Entity, entry.Context);
         var primaryKey = entry.Metadata.FindPrimaryKey()!.Properties.Select(property => entry.CurrentValues[property]);
         var row = (
             entry.Context.Database.GetConnectionString(),

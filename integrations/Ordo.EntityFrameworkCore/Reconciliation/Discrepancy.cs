@@ -1,24 +1,24 @@
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>A number on which Ordo's register and the database disagree.</summary>
+/// <summary>A number or a document on which Ordo's register and the database disagree.</summary>
 public sealed record Discrepancy
 {
-    /// <summary>Gets the name of the sequence.</summary>
-    public required string Sequence { get; init; }
+    /// <summary>Gets the name of the sequence. It can be null for a document that was never submitted.</summary>
+    public string? Sequence { get; init; }
 
-    /// <summary>Gets the document number.</summary>
-    public required string Number { get; init; }
+    /// <summary>Gets the document number, or null for a document that was never submitted.</summary>
+    public string? Number { get; init; }
 
     /// <summary>Gets what reconciliation found.</summary>
     public required DiscrepancyKind Kind { get; init; }
 
     /// <summary>
-    /// Gets the first tenant that sees the document. For a missing document, it is the only tenant that has others of
+    /// Gets the tenant of the document. For a missing document, it is the only tenant that has others of
     /// the sequence. It is null if there is no such tenant, and without <c>UseTenants</c>.
     /// </summary>
     public string? Tenant { get; init; }
 
-    /// <summary>Gets the register's reference, which is the primary key that the document had, or null.</summary>
+    /// <summary>Gets the register's reference, which by default is the document's primary key, or null.</summary>
     public string? Reference { get; init; }
 
     /// <summary>Gets the key for which Ordo has issued the number, or null.</summary>
@@ -47,4 +47,11 @@ public enum DiscrepancyKind
 
     /// <summary>Ordo has issued the number for a rejected document. Retry the document, or void the number.</summary>
     IssuedForRejected = 5,
+
+    /// <summary>
+    /// A document is final, but has never been submitted for a number, because it was written without
+    /// <c>SaveChanges</c>. <see cref="Discrepancy.Reference"/> is its primary key. Load it, call <c>RetryNumbering</c>,
+    /// and save.
+    /// </summary>
+    NeverSubmitted = 6,
 }

@@ -10,6 +10,7 @@ public static class OrdoReconciliationExtensions
     /// <remarks>
     /// The call changes nothing, and can run while documents are saved. It ignores query filters, and reads both
     /// sides in batches. Trimmed numbers are not compared. A skipped number may have a document, but needs none.
+    /// The call also loads every draft, to find the final documents that were never submitted.
     /// </remarks>
     /// <param name="context">A context outside a transaction.</param>
     /// <param name="sequences">
@@ -36,8 +37,9 @@ public static class OrdoReconciliationExtensions
             );
         }
 
-        var reconciler = new Reconciler(OrdoOptionsExtension.GetNumberer(context), cancellationToken);
-        return await reconciler.RunAsync(sequences).ConfigureAwait(false);
+        var tenants = await TenantList.ReadAsync(context, cancellationToken).ConfigureAwait(false);
+        var reconciler = new Reconciler(OrdoOptionsExtension.GetNumberer(context), tenants, cancellationToken);
+        return await reconciler.RunAsync(sequences?.ToHashSet(StringComparer.Ordinal)).ConfigureAwait(false);
     }
 
     /// <summary>Adds a document that the database has lost. Saving it as final gives it its earlier number.</summary>
@@ -76,7 +78,43 @@ public static class OrdoReconciliationExtensions
         context.Add(document).CurrentValues[Columns.Key] = key;
     }
 
-    /// <summary>Plans how Ordo continues the numbers of all tenants, after its restore or in an old table.</summary>
+    /// <summary>
+    /// Adds a document that has a number from another system. Adopt it afterward with <see cref="PlanImportAsync"/>.
+    /// </summary>
+    /// <remarks>No callback runs for it. Until it is adopted, its sequence numbers no new documents.</remarks>
+    /// <param name="context">A context of the document's tenant.</param>
+    /// <param name="document">A new entity with its number and date.</param>
+    public static void AddWithExistingNumber(this DbContext context, object document)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(document);
+        context.Add(document).CurrentValues[Columns.State] = NumberState.Numbered;
+    }
+
+    /// <summary>
+    /// Plans how Ordo continues the numbers of imported rows, while all other sequences keep working.
+    /// </summary>
+    /// <remarks>
+    /// The call changes nothing. The plan covers the rows that have a number but no sequence, and needs the admin
+    /// permission only on their sequences. First stop whatever else issues those numbers.
+    /// </remarks>
+    /// <param name="context">A context of any tenant.</param>
+    /// <param name="isLegacy">See <see cref="PlanResumeAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the planning.</param>
+    /// <inheritdoc cref="PlanResumeAsync" path="/returns|/exception"/>
+    public static async Task<NumberingResumePlan> PlanImportAsync(
+        this DbContext context,
+        Func<UsedNumber, bool>? isLegacy = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var tenants = await TenantList.ReadAsync(context, cancellationToken).ConfigureAwait(false);
+        var planner = new NumberingResumePlanner(OrdoOptionsExtension.GetNumberer(context), tenants, isLegacy);
+        return await planner.PlanImportAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Plans how Ordo continues the numbers of all tenants, after a restore of the cluster.</summary>
     /// <remarks>
     /// The call changes nothing. First stop whatever else issues these numbers, such as the old cluster. If another
     /// context type shares a sequence, use <see cref="ExportUsedNumbersAsync"/> and resume with the numbers of both.
@@ -93,7 +131,7 @@ public static class OrdoReconciliationExtensions
     /// The context has no tenants, or an imported row has a duplicate number or an ambiguous sequence.
     /// </exception>
     /// <exception cref="OrdoException">Ordo could not check the numbers.</exception>
-    public static Task<NumberingResumePlan> PlanResumeAsync(
+    public static async Task<NumberingResumePlan> PlanResumeAsync(
         this DbContext context,
         ResumeOptions? options = null,
         Func<UsedNumber, bool>? isLegacy = null,
@@ -101,8 +139,9 @@ public static class OrdoReconciliationExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var planner = new NumberingResumePlanner(OrdoOptionsExtension.GetNumberer(context), isLegacy);
-        return planner.PlanAsync(options ?? new ResumeOptions(), cancellationToken);
+        var tenants = await TenantList.ReadAsync(context, cancellationToken).ConfigureAwait(false);
+        var planner = new NumberingResumePlanner(OrdoOptionsExtension.GetNumberer(context), tenants, isLegacy);
+        return await planner.PlanAsync(options ?? new ResumeOptions(), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Writes the numbers of all tenants as the file for <c>ordo seq resume --used</c>.</summary>
@@ -126,25 +165,31 @@ public static class OrdoReconciliationExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(writer);
         var count = 0L;
+        var tenants = await TenantList.ReadAsync(context, cancellationToken).ConfigureAwait(false);
         await writer.WriteAsync("sequence,number,tenant\n".AsMemory(), cancellationToken).ConfigureAwait(false);
-        var stores = OrdoOptionsExtension.GetNumberer(context).OpenEachTenantAsync(cancellationToken);
-        await foreach (var store in stores.ConfigureAwait(false))
+        await tenants.ForEachAsync(ExportAsync).ConfigureAwait(false);
+        await writer.FlushAsync(cancellationToken).ConfigureAwait(false);
+        return count;
+
+        async Task ExportAsync(DocumentStore store)
         {
-            await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+            await store.ThrowIfImportIsUnadoptedAsync(sequences: null, cancellationToken).ConfigureAwait(false);
             var numbers = store.Context.QueryRecordsAsync(rows =>
                 rows.Where(row => row.Sequence != null && row.Number != null)
-                    .Select(row => new { row.Sequence, row.Number })
+                    .Select(row => new
+                    {
+                        row.Sequence,
+                        row.Number,
+                        row.Tenant,
+                    })
             );
             await foreach (var row in numbers.WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                var line = $"{row.Sequence},{Quote(row.Number!)},{Quote(store.Tenant)}\n";
+                var line = $"{row.Sequence},{Quote(row.Number!)},{Quote(row.Tenant ?? store.Tenant ?? "")}\n";
                 await writer.WriteAsync(line.AsMemory(), cancellationToken).ConfigureAwait(false);
                 count++;
             }
         }
-
-        await writer.FlushAsync(cancellationToken).ConfigureAwait(false);
-        return count;
     }
 
     private static string Quote(string text) => '"' + text.Replace("\"", "\"\"", StringComparison.Ordinal) + '"';

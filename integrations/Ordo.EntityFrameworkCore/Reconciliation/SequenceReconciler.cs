@@ -30,7 +30,8 @@ internal sealed class SequenceReconciler(
 
     private RegisterInfo? _register;
 
-    public async Task<List<Discrepancy>> RunAsync()
+    /// <param name="onlyTenant">The tenant of a lost document, or null if several use the sequence.</param>
+    public async Task<List<Discrepancy>> RunAsync(string? onlyTenant)
     {
         _register = (await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false))?.Register;
         var entryBatches = ListEntriesAsync(filter: null).Chunk(EntriesPerBatch);
@@ -41,6 +42,8 @@ internal sealed class SequenceReconciler(
 
         foreach (var store in stores)
         {
+            store.RestoreTenant();
+
             // An imported number has no ID, and is older than the register.
             var name = sequence.Name;
             var rowBatches = store
@@ -55,23 +58,25 @@ internal sealed class SequenceReconciler(
             }
         }
 
-        var tenant = stores is [var only] ? only.Tenant : null;
         var missing = _entriesWithoutRow.Values.Select(entry =>
-            Describe(tenant, entry.Number, DiscrepancyKind.MissingInDatabase, entry)
+            Describe(onlyTenant, entry.Number, DiscrepancyKind.MissingInDatabase, entry)
         );
         return [.. _discrepancies.Values, .. missing];
     }
 
-    private void Compare(string tenant, NumberingRecord row, RegisterEntry entry)
+    private void Compare(string? tenant, NumberingRecord row, RegisterEntry entry)
     {
         // An imported row has no key, and neither has an entry that was skipped or restored.
         if (row.Key is not null && entry.IdempotencyKey is not null && entry.IdempotencyKey != $"{row.Key}")
         {
-            _discrepancies.TryAdd(row, Describe(tenant, row.Number!, DiscrepancyKind.KeyMismatch, entry));
+            _discrepancies.TryAdd(row, Describe(row.Tenant ?? tenant, row.Number!, DiscrepancyKind.KeyMismatch, entry));
         }
         else if (entry.VoidReason is not null)
         {
-            _discrepancies.TryAdd(row, Describe(tenant, row.Number!, DiscrepancyKind.SavedButVoid, entry));
+            _discrepancies.TryAdd(
+                row,
+                Describe(row.Tenant ?? tenant, row.Number!, DiscrepancyKind.SavedButVoid, entry)
+            );
         }
 
         _entriesWithoutRow.Remove(entry.Number);
@@ -95,6 +100,7 @@ internal sealed class SequenceReconciler(
         var entriesByNumber = entries.ToLookup(entry => entry.Number, StringComparer.Ordinal);
         foreach (var store in stores)
         {
+            store.RestoreTenant();
             var numbered = store.Context.QueryRecordsAsync(rows =>
                 rows.Where(row => row.Sequence == name && numbers.Contains(row.Number!))
             );
@@ -109,7 +115,7 @@ internal sealed class SequenceReconciler(
     }
 
     /// <summary>Looks up the rows whose numbers the register does not list, such as those in a range.</summary>
-    private async Task CheckRowsAsync(string tenant, NumberingRecord[] rows)
+    private async Task CheckRowsAsync(string? tenant, NumberingRecord[] rows)
     {
         var unlisted = rows.Select(row => row.Number!).ToHashSet(StringComparer.Ordinal);
         var filter = new RegisterFilter { FromId = rows.Min(row => row.Id), ToId = rows.Max(row => row.Id) };
@@ -124,7 +130,7 @@ internal sealed class SequenceReconciler(
         }
     }
 
-    private async Task LookUpAsync(string tenant, NumberingRecord row)
+    private async Task LookUpAsync(string? tenant, NumberingRecord row)
     {
         if (row is not { Id: { } id, Date: { } date, Number: { } number })
         {
@@ -158,7 +164,10 @@ internal sealed class SequenceReconciler(
                         or OrdoErrorCode.FormatMismatch
             )
         {
-            _discrepancies.TryAdd(row, Describe(tenant, number, DiscrepancyKind.MissingInRegister, entry: null));
+            _discrepancies.TryAdd(
+                row,
+                Describe(row.Tenant ?? tenant, number, DiscrepancyKind.MissingInRegister, entry: null)
+            );
         }
     }
 

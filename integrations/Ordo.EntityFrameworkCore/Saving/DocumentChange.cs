@@ -51,7 +51,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             }
             else
             {
-                document.SetStoredValue(name, stored[name]);
+                DocumentEntry.SetStoredValue(property, stored[name]);
             }
         }
     }
@@ -72,6 +72,17 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             return false;
         }
 
+        if (Entry.State == EntityState.Added && current is { State: NumberState.Numbered, Sequence: null })
+        {
+            // AddWithExistingNumber has marked it. It stays without a sequence until it is adopted.
+            Require(
+                current.Number is not null,
+                $"Set {document.Type.NumberProperty} to the number that it already has."
+            );
+            document.Write(current with { Timestamp = 1 });
+            return false;
+        }
+
         // An entity that was read before it got its number lacks that number, which is not an attempt to remove it.
         var lacksNumber = current.Number is null && (_isAttached || current.State != NumberState.Numbered);
         Require(
@@ -80,6 +91,13 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
         );
 
         var edited = saved with { Date = current.Date, Series = current.Series };
+        if (ReturnsToDraft(saved))
+        {
+            // It keeps its key and its sequence, so that a reconciliation finds a number that a late request has taken.
+            saved = saved with { State = NumberState.Draft, Error = null };
+            edited = edited with { State = NumberState.Draft, Error = null };
+        }
+
         var request = saved.IsDraft ? null : PrepareFinal(saved, edited, current.Key);
         if (saved.IsDraft)
         {
@@ -91,6 +109,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
 
         if (request is not null)
         {
+            request = request with { Tenant = GetTenant() };
             Validate(request);
         }
 
@@ -110,12 +129,36 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             _ => saved.Timestamp + 1,
         };
 
+    /// <remarks>A rejected document with an ID has been issued a number, which deleting the draft would lose.</remarks>
+    private bool ReturnsToDraft(NumberingRecord saved) =>
+        saved is { State: NumberState.Rejected, Id: null }
+        && !IsFinal(Entry.Entity)
+        && IsFinal(EntityCopy.FromOriginalValues(Entry));
+
+    private string? GetTenant()
+    {
+        if (!numberer.Settings.UsesTenants)
+        {
+            return null;
+        }
+
+        var tenant = _rule.GetTenant is { } getTenant
+            ? getTenant(Entry)
+            : numberer.Settings.GetTenantOfTables(Entry.Context);
+        Require(
+            tenant is { Length: > 0 and <= NumberingRecord.MaxNameLength },
+            $"Its tenant '{tenant}' must have 1 to {NumberingRecord.MaxNameLength} characters."
+        );
+        return tenant;
+    }
+
     private NumberingRecord? PrepareFinal(NumberingRecord saved, NumberingRecord edited, Guid? currentKey)
     {
         // The rules are also applied to the saved values, so that old documents stay editable if the rules change.
         Require(
             IsFinal(Entry.Entity) || !IsFinal(EntityCopy.FromOriginalValues(Entry)),
-            "A final document cannot become a draft again. Once it is numbered, issue a credit note."
+            "A final document cannot become a draft again, unless it was rejected without a number. Once it is "
+                + "numbered, issue a credit note."
         );
         var sequence = GetSequence(Entry.Entity);
         var isRetry = _isRetryRequested && saved.State == NumberState.Rejected;
@@ -123,6 +166,12 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             sequence != saved.Sequence && (isRetry || sequence != GetSequence(EntityCopy.FromOriginalValues(Entry)));
         if (!changesSequence && edited == saved)
         {
+            Require(
+                saved is not { State: NumberState.Pending, Tenant: not null }
+                    || _rule.GetTenant is null
+                    || _rule.GetTenant(Entry) == saved.Tenant,
+                "It is waiting for its number, so its tenant cannot change."
+            );
             return isRetry ? saved with { Key = currentKey, Id = currentKey == saved.Key ? saved.Id : null } : null;
         }
 

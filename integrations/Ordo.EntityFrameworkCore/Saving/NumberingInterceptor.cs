@@ -20,9 +20,6 @@ internal sealed class NumberingInterceptor
     /// <summary>The documents of the successful saves in a transaction that the application controls.</summary>
     private (object Transaction, SubmittedDocuments Documents)? _uncommitted;
 
-    /// <summary>Increases when the application gives up the context.</summary>
-    private int _resetCount;
-
     public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
         var changes = BeginSave(eventData.Context!, result);
@@ -76,7 +73,6 @@ internal sealed class NumberingInterceptor
 
     public void ResetState()
     {
-        _resetCount++;
         _saving = null;
         _uncommitted = null;
     }
@@ -113,10 +109,8 @@ internal sealed class NumberingInterceptor
         }
 
         var numberer = OrdoOptionsExtension.GetNumberer(context);
-        var resetCount = _resetCount;
-        _saving = new SubmittedDocuments(numberer, numberer.Settings.GetTenant(context), () =>
-            _resetCount == resetCount
-        );
+        numberer.Settings.ThrowIfCallbacksNeedTenant(context.Model);
+        _saving = new SubmittedDocuments(numberer);
         _saving.Submit(documents);
     }
 
@@ -143,7 +137,9 @@ internal sealed class NumberingInterceptor
             {
                 if (completed.Transaction?.TransactionInformation.Status == TransactionStatus.Committed)
                 {
-                    saved.Number();
+                    // The provider returns the transaction's connection to the pool only after this event. A wait here
+                    // would hold a connection that the numbering may need.
+                    saved.Enqueue();
                 }
             };
         }

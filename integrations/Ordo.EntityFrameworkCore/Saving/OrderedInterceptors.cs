@@ -16,6 +16,7 @@ internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable
     private IReadOnlyList<IInterceptor> Interceptors =>
         field ??= [
             new NumberingInterceptor.AfterSave(services.GetRequiredService<NumberingInterceptor>()),
+            services.GetRequiredService<TransactionGuard>(),
             .. services.GetServices<IInterceptor>(),
             .. services.GetRequiredService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors
                 ?? [],

@@ -112,6 +112,50 @@ public sealed class NuGetPackageTests : IDisposable
         Assert.Equal(["1"], result.AssertSuccess());
     }
 
+    /// <summary>Unlike the other tests, this one downloads packages, because no project references Wolverine.</summary>
+    [Fact]
+    public async Task Wolverine_sample_sends_a_message_for_each_number()
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await PackNuGetPackagesAsync();
+        var source = await File.ReadAllTextAsync(
+            Repository.GetFullPath("samples/Wolverine/Outbox.cs"),
+            TestCancellationToken
+        );
+        var folder = Directory.CreateDirectory(_folder["source"]).FullName;
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "Outbox.cs"),
+            Regex.Replace(
+                source,
+                @"(?<=#:package Ordo\.\w+@).*",
+                PackageVersion,
+                RegexOptions.None,
+                Eventually.DefaultTimeout
+            ),
+            TestCancellationToken
+        );
+        await RunDotnetAsync(
+            folder,
+            [
+                "build",
+                "Outbox.cs",
+                "-o",
+                _folder["built"],
+                $"-p:RestoreAdditionalProjectSources={_folder["packages"]}",
+                $"-p:RestorePackagesPath={_folder["taken"]}",
+                $"-p:RestoreFallbackFolders={GetNuGetCacheFolders().First()}",
+            ]
+        );
+
+        var result = await TestChildProcess.RunAsync(
+            folder,
+            Path.Combine(_folder["built"], "Outbox"),
+            [postgres.GetConnectionString("wolverine")]
+        );
+
+        Assert.Equal(["Sent INV-1", "Sent INV-2", "Sent INV-3"], result.AssertSuccess().Order(StringComparer.Ordinal));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private async Task PackNuGetPackagesAsync()

@@ -48,7 +48,7 @@ public sealed class ShopInMemoryTests : IDisposable
             (
                 await shop
                     .Services.GetRequiredService<IOrdoClient>()
-                    .GetSequence("acme.invoices")
+                    .GetSequence("shop.acme.invoices")
                     .GetAsync(cancellationToken: TestCancellationToken)
             )!.LastId
         );

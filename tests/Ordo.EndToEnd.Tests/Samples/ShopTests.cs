@@ -82,7 +82,9 @@ public sealed class ShopTests : IDisposable
 
         ExecuteSql("DELETE FROM Invoices WHERE OrderId = 'o-1'");
         await using var restarted = StartShop();
-        await restarted.WaitForOutputLineAsync($"{FormatBillingDocumentNumber(1)} in acme.invoices: MissingInDatabase");
+        await restarted.WaitForOutputLineAsync(
+            $"{FormatBillingDocumentNumber(1)} in shop.acme.invoices: MissingInDatabase"
+        );
     }
 
     [Theory]

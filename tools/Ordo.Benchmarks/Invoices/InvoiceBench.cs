@@ -24,8 +24,7 @@ internal static class InvoiceBench
         var command = new CliCommand(
             CommandName,
             "Saves invoices in PostgreSQL with 20 ms of work in each transaction. Compares Ordo with a counter row "
-                + "that is taken at the start, one that is taken just before the commit, and no numbering. Only "
-                + "Ordo's invoices also get a SHA-256 chain.",
+                + "that is taken at the start, one that is taken just before the commit, and no numbering.",
             $"{BenchmarkCommands.CommandLinePrefix} {CommandName} --callers 64 --duration 4s"
         )
         {
@@ -87,7 +86,6 @@ internal static class InvoiceBench
                 .For<Invoice>()
                 .UseSequence(invoice => $"invoices-{invoice.Tenant}")
                 .CreateWith(new SequenceOptions { Format = "{id}" })
-                .Chain((invoice, previous) => invoice.Hash = invoice.ComputeHash(previous))
         );
         return builder.Build();
     }

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Microsoft.EntityFrameworkCore;
 
 namespace Ordo.Benchmarks.Invoices;
@@ -10,12 +8,11 @@ internal class InvoiceContext(DbContextOptions options) : DbContext(options)
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
         modelBuilder.Entity<Invoice>().HasIndex(invoice => new { invoice.Tenant, invoice.Number }).IsUnique();
-        modelBuilder.Entity<Invoice>().Ignore(invoice => invoice.Hash);
         modelBuilder.Entity<Counter>().ToTable("counters");
     }
 }
 
-/// <summary>The same invoices with a hash and the columns and indexes of Ordo's package.</summary>
+/// <summary>The same invoices with the columns and indexes of Ordo's package.</summary>
 internal sealed class OrdoInvoiceContext(DbContextOptions options) : InvoiceContext(options)
 {
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
@@ -36,11 +33,6 @@ internal sealed class Invoice
     public string Customer { get; set; } = "Ada Lovelace";
 
     public List<InvoiceLine> Lines { get; set; } = [];
-
-    public string? Hash { get; set; }
-
-    public string ComputeHash(Invoice? previous) =>
-        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{previous?.Hash}|{Number}|{Date:O}|{Customer}")));
 }
 
 internal sealed record InvoiceLine(string Article, int Cents)

@@ -63,7 +63,7 @@ internal sealed class InvoiceWorkload(InvoiceNumbering numbering, int tenantCoun
 
     public MemberResourceUsage GetTotalMemberResourceUsage() => default;
 
-    /// <summary>Checks that each tenant's numbers are exactly 1 to N, and that Ordo's chain follows them.</summary>
+    /// <summary>Checks that each tenant's numbers are exactly 1 to N.</summary>
     public async Task VerifyTableAsync(CancellationToken stop)
     {
         if (numbering == InvoiceNumbering.None)
@@ -76,20 +76,12 @@ internal sealed class InvoiceWorkload(InvoiceNumbering numbering, int tenantCoun
         foreach (var tenant in invoices.GroupBy(row => row.Tenant))
         {
             var ordered = tenant.OrderBy(row => long.Parse(row.Number ?? "0", provider: null));
-            Invoice? previous = null;
             foreach (var (index, invoice) in ordered.Index())
             {
                 if (invoice.Number != $"{index + 1}")
                 {
                     throw new CommandException($"Tenant {tenant.Key} of {numbering} has a gap or a duplicate.");
                 }
-
-                if (numbering == InvoiceNumbering.Ordo && invoice.Hash != invoice.ComputeHash(previous))
-                {
-                    throw new CommandException($"The chain of tenant {tenant.Key} is broken at {invoice.Number}.");
-                }
-
-                previous = invoice;
             }
         }
     }
