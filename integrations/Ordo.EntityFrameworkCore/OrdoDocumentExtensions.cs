@@ -124,7 +124,7 @@ public static class OrdoDocumentExtensions
     /// <param name="cancellationToken">Ends the wait, which has no other limit. Numbering continues.</param>
     /// <returns>The number.</returns>
     /// <exception cref="ArgumentException">The entity is not a document.</exception>
-    /// <exception cref="InvalidOperationException">The document is a draft, or is not committed.</exception>
+    /// <exception cref="InvalidOperationException">The document is a draft, or is not saved and committed.</exception>
     /// <exception cref="DocumentRejectedException">Ordo has rejected the document.</exception>
     /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
     public static async Task<string> WaitForNumberAsync(
@@ -137,11 +137,20 @@ public static class OrdoDocumentExtensions
         var delay = FirstPollDelay;
         while (entry.Current.Number is null)
         {
-            var hasUnsavedChanges = entry.Entry.State is not (EntityState.Unchanged or EntityState.Detached);
-            if (hasUnsavedChanges || context.Database.FindTransaction() is not null)
+            if (entry.Entry.State == EntityState.Added || context.Database.FindTransaction() is not null)
             {
                 throw new InvalidOperationException(
                     "A document gets its number after the commit. Save it and end the transaction before you wait."
+                );
+            }
+
+            if (
+                entry.Entry.State != EntityState.Detached
+                && ChangedDocuments.Find(context).Exists(changed => changed.Entry.Entity == document)
+            )
+            {
+                throw new InvalidOperationException(
+                    "The document has unsaved changes. Save it before you wait for its number, or edit it afterward."
                 );
             }
 

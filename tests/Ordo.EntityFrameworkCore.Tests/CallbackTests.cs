@@ -89,10 +89,9 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
         );
 
         await application.SaveAsync(new Invoice());
-        var tooLong = await application.SaveAsync(new Invoice { Customer = new string('x', 100) });
+        await application.SaveAsync(new Invoice { Customer = new string('x', 100) });
 
-        Assert.Equal("Ada/1", (await Sequence.ListEntriesAsync().SingleAsync()).Reference);
-        await AssertStatusAsync(tooLong, NumberState.Rejected, "reference");
+        Assert.Equal(["Ada/1", null], await Sequence.ListEntriesAsync().Select(entry => entry.Reference).ToListAsync());
     }
 }
 

@@ -64,6 +64,33 @@ public abstract class EntityShapeTests(IDatabaseFixture? database) : DatabaseTes
     }
 
     [Fact]
+    public async Task Wait_hides_neither_an_unsaved_edit_nor_the_change_of_another_writer()
+    {
+        var application = await CreateAsync(_ => { });
+        await using var context = application.CreateContext();
+        Faults.FailAsUnavailable();
+        var bill = context.Add(CreateBill()).Entity;
+        await context.SaveChangesAsync();
+        await RecoverAsync(application, () => context.Set<Bill>().AnyAsync(row => row.Number != null));
+        await using var other = application.CreateContext();
+        var theirs = await other.Set<Bill>().SingleAsync();
+        theirs.Payments[0].Cents = 15;
+        theirs.Version++;
+        await other.SaveChangesAsync();
+
+        await using var editing = application.CreateContext();
+        var edited = editing.Attach(new Bill { Id = bill.Id }).Entity;
+        edited.Seal.Cents = 1;
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => editing.WaitForNumberAsync(edited));
+        await context.WaitForNumberAsync(bill);
+        bill.Payments[0].Cents++;
+        bill.Version++;
+
+        Assert.Contains("unsaved changes", error.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+    }
+
+    [Fact]
     public async Task Rejected_entity_can_be_corrected_and_can_become_a_draft()
     {
         await Sequence.ClosePeriodAsync("2026");
@@ -133,7 +160,13 @@ public abstract class EntityShapeTests(IDatabaseFixture? database) : DatabaseTes
         Assert.Contains("already has a member named NumberId", error.Message, StringComparison.Ordinal);
     }
 
-    private static Bill CreateBill() => new() { Buyer = new(), Lines = [new() { Cents = 1 }, new() { Cents = 2 }] };
+    private static Bill CreateBill() =>
+        new()
+        {
+            Buyer = new(),
+            Payments = [new() { Cents = 10 }, new() { Cents = 4 }],
+            Lines = [new() { Cents = 1 }, new() { Cents = 2 }],
+        };
 
     private async Task<Bill> SaveAsync(TestApplication<Books> application, Books context, Route path)
     {
@@ -189,6 +222,7 @@ public abstract class EntityShapeTests(IDatabaseFixture? database) : DatabaseTes
         public Money? Discount { get; set; }
         public List<Money> Lines { get; set; } = [];
         public virtual Seal Seal { get; set; } = new();
+        public virtual List<Payment> Payments { get; set; } = [];
         public virtual Buyer Buyer { get; set; } = null!;
     }
 
@@ -199,6 +233,12 @@ public abstract class EntityShapeTests(IDatabaseFixture? database) : DatabaseTes
 
     public class Seal
     {
+        public int Cents { get; set; }
+    }
+
+    public class Payment
+    {
+        public Guid Id { get; set; }
         public int Cents { get; set; }
     }
 
@@ -222,6 +262,7 @@ public abstract class EntityShapeTests(IDatabaseFixture? database) : DatabaseTes
             bills.ComplexProperty(bill => bill.Discount);
             bills.ComplexCollection(bill => bill.Lines, lines => lines.ToJson());
             bills.OwnsOne(bill => bill.Seal);
+            bills.OwnsMany(bill => bill.Payments).HasKey(payment => payment.Id);
             configure(modelBuilder);
         }
     }

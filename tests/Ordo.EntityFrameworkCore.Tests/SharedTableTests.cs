@@ -116,14 +116,62 @@ public abstract class SharedTableTests(IDatabaseFixture? database) : DatabaseTes
     }
 
     [Fact]
+    public async Task Row_from_SQL_holds_back_only_its_own_sequence()
+    {
+        await using var context = App.CreateContext();
+        await App.SaveAsync(new Invoice { Tenant = "b", IsDraft = true });
+        await context.Invoices.ExecuteUpdateAsync(set => set.SetProperty(invoice => invoice.Number, "2026-1"));
+
+        Assert.Equal("2026-1", (await App.SaveAsync(new Invoice())).Number);
+    }
+
+    [Fact]
+    public async Task Instance_that_does_not_know_of_an_import_cannot_repeat_its_number()
+    {
+        await App.SaveAsync(new Invoice());
+        await using var context = CreateApplication().CreateContext();
+        var imported = new Invoice { Number = "2026-2" };
+        context.AddWithExistingNumber(imported);
+        await context.SaveChangesAsync();
+
+        var invoice = await App.SaveAsync(new Invoice());
+        await (await context.PlanImportAsync()).ApplyAsync();
+        await RecoverAsync();
+
+        await AssertStatusAsync(invoice, NumberState.Rejected, "Another document already has the number");
+        imported.Customer = "Grace";
+        await context.SaveChangesAsync();
+    }
+
+    [Fact]
+    public async Task Failure_of_one_tenant_is_not_shown_to_another()
+    {
+        var application = CreateApplication(numbering =>
+            numbering
+                .For<Invoice>()
+                .UseSequence("invoices")
+                .Chain((invoice, _) => throw new IOException(invoice.Tenant))
+        );
+        await using var context = application.CreateContext();
+        context.AddRange(new Invoice { Tenant = "a" }, new Invoice { Tenant = "b" });
+
+        await context.SaveChangesAsync();
+
+        Assert.Equal(
+            ["a", null],
+            context.Invoices.OrderBy(row => row.Id).Select(row => EF.Property<string?>(row, "NumberError"))
+        );
+    }
+
+    [Fact]
     public async Task Import_whose_sequence_is_unknown_holds_back_every_sequence()
     {
         var application = CreateApplication(numbering =>
             numbering.For<Invoice>().UseSequence((_, context) => context.CurrentTenant ?? "invoices")
         );
         await using var context = application.CreateContext();
-        context.AddWithExistingNumber(new Invoice { Tenant = "b", Number = "2026-1" });
-        await context.SaveChangesAsync();
+        await application.SaveAsync(new Invoice { Tenant = "b", IsDraft = true });
+        await context.Invoices.ExecuteUpdateAsync(set => set.SetProperty(invoice => invoice.Number, "2026-1"));
 
         await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "cannot determine");
     }

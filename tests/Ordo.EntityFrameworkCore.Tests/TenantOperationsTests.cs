@@ -29,9 +29,12 @@ public sealed class TenantOperationsTests() : DatabaseTest(null)
         await second.SaveChangesAsync();
         Assert.Equal("2026-3", again.Number);
 
-        _databases["alias"] = _databases["b"];
         await Sequence.VoidNumberAsync("2026-2", "A mistake.");
         Assert.Equal("b", Assert.Single(await first.ReconcileNumbersAsync()).Tenant);
+
+        _databases["mistaken for b"] = _databases["b"];
+        await Assert.ThrowsAsync<InvalidOperationException>(() => first.ExportUsedNumbersAsync(TextWriter.Null));
+        _databases.Remove("mistaken for b");
 
         _databases["unreadable"] = CreateConnectionString();
         await Assert.ThrowsAnyAsync<DbException>(() => first.ReconcileNumbersAsync());

@@ -139,6 +139,19 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
     }
 
     [Fact]
+    public async Task Competing_instances_without_callbacks_do_not_deadlock()
+    {
+        TestApplication<Billing>[] instances = [App, CreateApplication()];
+        await App.SaveAsync(new Invoice()); // EF Core logs an error if both insert the first row of a sequence.
+
+        await Parallel.ForAsync(0, 200, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (index, _) =>
+            await instances[index % 2].SaveAsync(new Invoice())
+        );
+
+        Assert.Empty(Warnings);
+    }
+
+    [Fact]
     public async Task Batch_without_callbacks_takes_three_commands_and_a_commit()
     {
         var (commandCount, commitCount) = (0, 0);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.EntityFrameworkCore;
 using Ordo.Client;
 
@@ -68,19 +67,20 @@ public sealed class DocumentBuilder<TContext, TEntity>
 
     /// <inheritdoc cref="WithTenant(Func{TEntity, string})"/>
     /// <param name="propertyName">
-    /// The property that holds the tenant's ID. It can be a shadow property. Its value is converted to invariant text.
+    /// The property that holds the tenant's ID. It can be a shadow property. The ID is the text of the value that the
+    /// database stores, after any value converter.
     /// </param>
     public DocumentBuilder<TContext, TEntity> WithTenant(string propertyName)
     {
         ArgumentException.ThrowIfNullOrEmpty(propertyName);
-        _rule.GetTenant = entry => Convert.ToString(entry.CurrentValues[propertyName], CultureInfo.InvariantCulture);
+        _rule.GetTenant = entry => DocumentEntry.FormatStoredValue(entry.Property(propertyName));
         return this;
     }
 
     /// <summary>Chooses the reference that Ordo's register shows. The default is the entity's primary key.</summary>
     /// <param name="getReference">
     /// Returns up to 100 characters without control characters, or null for none. It runs after the commit, so it can
-    /// use generated values. A document with an invalid reference is rejected.
+    /// use generated values. An invalid reference is left out.
     /// </param>
     /// <returns>The same builder, for chaining.</returns>
     public DocumentBuilder<TContext, TEntity> UseReference(Func<TEntity, string?> getReference)

@@ -31,19 +31,22 @@ internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
         DocumentType.Find(entry.Metadata) is { } type ? new DocumentEntry(entry, type) : null;
 
     /// <summary>Returns the primary key as the database stores it. The parts are separated by commas.</summary>
-    public string FormatPrimaryKey()
+    public string FormatPrimaryKey() =>
+        string.Join(
+            ',',
+            entry.Metadata.FindPrimaryKey()!.Properties.Select(key => FormatStoredValue(entry.Property(key)))
+        );
+
+    /// <summary>Returns the invariant text of a property's value after its value converter, or null.</summary>
+    public static string? FormatStoredValue(PropertyEntry property)
     {
-        var parts = entry
-            .Metadata.FindPrimaryKey()!
-            .Properties.Select(property =>
-            {
-                var value = entry.CurrentValues[property];
-                value = property.GetValueConverter()?.ConvertToProvider(value) ?? value;
-                return value is byte[] bytes
-                    ? Convert.ToHexString(bytes)
-                    : Convert.ToString(value, CultureInfo.InvariantCulture);
-            });
-        return string.Join(',', parts);
+        var value = property.CurrentValue;
+        return (property.Metadata.GetValueConverter()?.ConvertToProvider(value) ?? value) switch
+        {
+            null => null,
+            byte[] bytes => Convert.ToHexString(bytes),
+            var other => Convert.ToString(other, CultureInfo.InvariantCulture),
+        };
     }
 
     /// <summary>Sets the record for the next save, which succeeds only if the row still has its timestamp.</summary>

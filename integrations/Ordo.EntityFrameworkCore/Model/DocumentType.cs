@@ -66,10 +66,24 @@ internal sealed class DocumentType(IReadOnlyEntityType entityType)
     /// <summary>
     /// Returns a query for the rows that have a number from elsewhere, and have not been adopted yet.
     /// </summary>
-    public IQueryable<object> QueryUnadopted(DbContext context) =>
-        QueryEntities(context)
-            .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == null)
-            .Where(entity => !string.IsNullOrEmpty(EF.Property<string?>(entity, NumberProperty)));
+    /// <param name="sequences">Leaves out the rows that name another sequence than these. Null for all rows.</param>
+    public IQueryable<object> QueryUnadopted(DbContext context, IReadOnlyCollection<string>? sequences = null)
+    {
+        var query = QueryEntities(context)
+            .Where(entity => !string.IsNullOrEmpty(EF.Property<string?>(entity, NumberProperty)))
+            .Where(entity =>
+                EF.Property<string?>(entity, Columns.Sequence) == null
+                || EF.Property<long>(entity, Columns.Timestamp) == NumberingRecord.InitialTimestamp
+            );
+        return sequences is null ? query : InSequencesOrNone(query, [.. sequences]);
+    }
+
+    /// <summary>Selects the rows that name one of the sequences, and those that name none.</summary>
+    public static IQueryable<object> InSequencesOrNone(IQueryable<object> query, List<string> sequences) =>
+        query.Where(entity =>
+            EF.Property<string?>(entity, Columns.Sequence) == null
+            || sequences.Contains(EF.Property<string>(entity, Columns.Sequence))
+        );
 
     /// <inheritdoc cref="QueryEntities"/>
     public IQueryable<NumberingRecord> QueryRecords(DbContext context) =>

@@ -9,13 +9,13 @@ namespace Ordo.EntityFrameworkCore;
 public class NumberingBatch
 {
     /// <summary>Gets or sets the name of the sequence.</summary>
-    public virtual required string Sequence { get; set; }
+    public required string Sequence { get; set; }
 
     /// <summary>Gets or sets the idempotency keys, separated by spaces, or null if no batch is open.</summary>
-    public virtual string? Keys { get; set; }
+    public string? Keys { get; set; }
 
     /// <summary>Gets or sets the concurrency token, in microseconds since 1970. Every change increases it.</summary>
-    public virtual long Timestamp { get; set; }
+    public long Timestamp { get; set; }
 
     internal List<Guid> ParseKeys() => [.. Keys?.Split(' ').Select(Guid.Parse) ?? []];
 

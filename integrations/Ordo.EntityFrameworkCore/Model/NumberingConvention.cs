@@ -88,6 +88,12 @@ internal sealed class NumberingConvention
             return DescribeClash(taken);
         }
 
+        if (entityType.Model["Proxies:ChangeTracking"] is true)
+        {
+            return "Change-tracking proxies are not supported. Remove UseChangeTrackingProxies(). Lazy-loading "
+                + "proxies work.";
+        }
+
         // The checks of a save compare the document with its original values.
         if (entityType.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications)
         {

@@ -79,7 +79,7 @@ public static class OrdoEntityTypeBuilderExtensions
         builder.Property<string?>(Columns.Error);
         builder.Property<long?>(Columns.Id);
         AddRequired(builder, Columns.State, NumberState.Draft).HasConversion<string>();
-        AddRequired(builder, Columns.Timestamp, 1L)
+        AddRequired(builder, Columns.Timestamp, NumberingRecord.InitialTimestamp)
             .IsConcurrencyToken()
             .HasValueGeneratorFactory<AdditionOrderGeneratorFactory>();
 

@@ -67,6 +67,19 @@ internal sealed class DocumentStore : IAsyncDisposable
         }
     }
 
+    /// <exception cref="InvalidOperationException">The application's <c>setTenant</c> has had no effect.</exception>
+    public void ThrowIfContextHasOtherTenant()
+    {
+        var actual = Tenant is null ? null : _settings.GetTenant!(Context);
+        if (actual != Tenant)
+        {
+            throw new InvalidOperationException(
+                $"The package has set the tenant '{Tenant}', but the new context has the tenant '{actual}'. Correct "
+                    + "setTenant in UseTenants(). A pooled context must get its tenant each time it is rented."
+            );
+        }
+    }
+
     /// <summary>Runs work without the context's execution strategy, which would forbid its transactions.</summary>
     public Task RunWithoutRetriesAsync(Func<Task> work) => new SingleAttemptStrategy(Context).ExecuteAsync(work);
 
@@ -241,10 +254,10 @@ internal sealed class DocumentStore : IAsyncDisposable
     /// <param name="sequences">The sequences that matter, or null for all.</param>
     public async Task ThrowIfImportIsUnadoptedAsync(IReadOnlyCollection<string>? sequences, CancellationToken token)
     {
-        var imports = QueryAsync(type => type.QueryUnadopted(Context));
+        var imports = QueryAsync(type => type.QueryUnadopted(Context, sequences));
         await foreach (var document in imports.WithCancellation(token).ConfigureAwait(false))
         {
-            var sequence = FindSequenceByRule(document);
+            var sequence = document.Original.Sequence ?? FindSequenceByRule(document);
             if (sequences is null || sequence is null || sequences.Contains(sequence))
             {
                 var owner = sequence is null

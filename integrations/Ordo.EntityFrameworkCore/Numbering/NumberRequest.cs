@@ -24,10 +24,10 @@ internal static class NumberRequest
         CancellationToken cancellationToken
     )
     {
+        var reference = GetReference(document, rule);
         try
         {
-            return await IssueAsync(client, document.Original, GetReference(document, rule), cancellationToken)
-                .ConfigureAwait(false);
+            return await IssueAsync(client, document.Original, reference, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (IsCausedByDocument(error))
         {
@@ -47,15 +47,15 @@ internal static class NumberRequest
                         or OrdoErrorCode.NumberVoided,
                 };
 
-    /// <summary>The default is the primary key, or null if Ordo would reject that.</summary>
+    /// <summary>Returns null if Ordo would reject the reference.</summary>
+    /// <remarks>
+    /// An invalid reference must not reject the document. An earlier request with another reference may have issued its
+    /// number, which would be lost if the rejected document were then deleted.
+    /// </remarks>
     private static string? GetReference(DocumentEntry document, DocumentRule rule)
     {
-        if (rule.GetReference is { } getReference)
-        {
-            return getReference(document.Entry.Entity);
-        }
-
-        var text = document.FormatPrimaryKey().ReplaceLineEndings(" ").Trim();
+        var chosen = rule.GetReference is { } get ? get(document.Entry.Entity) : document.FormatPrimaryKey();
+        var text = chosen?.ReplaceLineEndings(" ").Trim() ?? "";
         return text.Length is > 0 and <= MaxReferenceLength && !text.Any(char.IsControl) ? text : null;
     }
 

@@ -17,6 +17,9 @@ internal sealed record NumberingRecord
     /// <summary>The ID of an imported number that Ordo can never issue. Other imports have none.</summary>
     public const long LegacyId = 0;
 
+    /// <summary>The timestamp of a row that the package has not written yet. It is the column's default.</summary>
+    public const long InitialTimestamp = 1;
+
     public NumberState State { get; init; }
 
     public string? Sequence { get; init; }
@@ -46,13 +49,16 @@ internal sealed record NumberingRecord
     public string? Number { get; init; }
 
     /// <summary>
-    /// The ID that Ordo has issued, such as 42 for <c>INV-2026-00042</c>. A document has an ID without a number if that
-    /// number was reported as out of order.
+    /// The ID that Ordo has issued, such as 42 for <c>INV-2026-00042</c>. A document has an ID without a number if it
+    /// was rejected although that number is issued, for example because the number is out of order.
     /// </summary>
     public long? Id { get; init; }
 
     /// <summary>Whether the document is not final. An imported row can have a number without a state.</summary>
     public bool IsDraft => State == NumberState.Draft && Number is null;
+
+    /// <summary>Whether the number comes from elsewhere, and Ordo has not been asked to continue after it.</summary>
+    public bool IsUnadopted => Number is not null && (Sequence is null || Timestamp == InitialTimestamp);
 
     /// <summary>Makes a final or corrected document pending.</summary>
     public NumberingRecord Submit(long now) => Enter(NumberState.Pending, now) with { Error = null };

@@ -30,11 +30,14 @@ internal sealed partial class NumberingRound(
 
     private readonly Dictionary<string, DocumentEntry> _previousBySeries = new(StringComparer.Ordinal);
 
+    /// <summary>These messages would be untrue if another instance turned out to have closed the batch.</summary>
+    private readonly List<Action> _logsAfterCommit = [];
+
     /// <param name="documents">The documents of the open batch, or those of a new one.</param>
     /// <exception cref="DbUpdateConcurrencyException">Another instance was faster, or a row was edited.</exception>
     public async Task RunAsync(List<DocumentEntry> documents)
     {
-        ThrowIfContextHasOtherTenant();
+        store.ThrowIfContextHasOtherTenant();
         var register = await numberer.Sequences.PrepareAsync(store, documents, cancellationToken).ConfigureAwait(false);
         if (batch.Keys is null)
         {
@@ -45,22 +48,8 @@ internal sealed partial class NumberingRound(
 
         var outcomes = await Task.WhenAll(documents.Select(RequestAsync)).ConfigureAwait(false);
         await StoreAllAsync(documents, outcomes, register).ConfigureAwait(false);
+        _logsAfterCommit.ForEach(log => log());
         await RunOnCommittedAsync().ConfigureAwait(false);
-    }
-
-    private void ThrowIfContextHasOtherTenant()
-    {
-        if (
-            store.Tenant is { } expected
-            && numberer.Settings.GetTenant!(store.Context) is var actual
-            && actual != expected
-        )
-        {
-            throw new InvalidOperationException(
-                $"The package has set the tenant '{expected}', but the new context has the tenant '{actual}'. Correct "
-                    + "setTenant in UseTenants(). A pooled context must get its tenant each time it is rented."
-            );
-        }
     }
 
     private Task<RequestOutcome> RequestAsync(DocumentEntry document)
@@ -75,13 +64,24 @@ internal sealed partial class NumberingRound(
             && QueryFilters.FindTypeFilteredByContext(store.Context.Model) is not null
         )
         {
-            const string Reason =
-                "It became final before UseTenants() was configured, so its callbacks could run as another tenant. Call "
-                + "RetryNumbering() in a context of its tenant.";
-            return Task.FromResult<RequestOutcome>(new RequestOutcome.Rejected(Reason));
+            return RejectWithoutTenantAsync(document.Original);
         }
 
         return NumberRequest.SendAsync(numberer.Client, document, rule, cancellationToken);
+    }
+
+    /// <remarks>If an earlier request has issued a number, the row records its ID, and so cannot be deleted.</remarks>
+    private async Task<RequestOutcome> RejectWithoutTenantAsync(NumberingRecord record)
+    {
+        var earlier = await numberer
+            .Client.GetSequence(batch.Sequence)
+            .GetIdempotencyKeyAsync($"{record.Key}", cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
+        return new RequestOutcome.Rejected(
+            "It became final before UseTenants() was configured, so its callbacks could run as another tenant. Call "
+                + "RetryNumbering() in a context of its tenant.",
+            earlier is { Numbers: [var number, ..] } ? number.Id : null
+        );
     }
 
     /// <summary>Stores all outcomes and closes the batch, in one transaction.</summary>
@@ -97,17 +97,15 @@ internal sealed partial class NumberingRound(
         batch.Timestamp += documents.Count + 1;
         batch.Keys = null;
 
-        // An instance that loses the compare-and-swap must not run a callback, or log a result. If there is nothing of
-        // that kind, the swap shares its round trip with the documents, and a conflict rolls back both.
-        if (
-            documents.Exists(document => numberer.Settings.GetRule(document.Entry.Entity).HasCallbacks)
-            || !Array.TrueForAll(outcomes, outcome => outcome is RequestOutcome.Issued { IsReplayed: false })
-        )
+        // An instance that loses the compare-and-swap must not run a callback. Without callbacks, the swap shares its
+        // round trip with the documents, and a conflict rolls back both. All instances must make the same choice here,
+        // because they would deadlock if they locked the rows in different orders.
+        if (documents.Exists(document => numberer.Settings.GetRule(document.Entry.Entity).HasCallbacks))
         {
             await store.WriteAsync(cancellationToken).ConfigureAwait(false);
-            await CheckReplayedAsync(documents, outcomes, register).ConfigureAwait(false);
         }
 
+        await CheckReplayedAsync(documents, outcomes, register).ConfigureAwait(false);
         var guard = store.Context.GetService<TransactionGuard>();
         guard.IsActive = true;
         try
@@ -217,7 +215,7 @@ internal sealed partial class NumberingRound(
     /// <returns>A rejection if the document belongs to a chain, unless it was retried after that rejection.</returns>
     private RequestOutcome.Rejected? ReportOutOfOrder(DocumentEntry document, DocumentNumber number, string? last)
     {
-        LogOutOfOrder(logger, number.Number, batch.Sequence, last);
+        _logsAfterCommit.Add(() => LogOutOfOrder(logger, number.Number, batch.Sequence, last));
         var isAccepted = document.Original.Id == number.Id;
         return isAccepted || numberer.Settings.GetRule(document.Entry.Entity).Chain is null
             ? null
@@ -232,8 +230,8 @@ internal sealed partial class NumberingRound(
     {
         if (outcome is RequestOutcome.Rejected rejected)
         {
-            LogRejected(logger, document.Key, batch.Sequence, rejected.Reason);
-            document.Write(document.Original.Reject(rejected.Reason, timestamp) with { Id = rejected.OutOfOrderId });
+            _logsAfterCommit.Add(() => LogRejected(logger, document.Key, batch.Sequence, rejected.Reason));
+            document.Write(document.Original.Reject(rejected.Reason, timestamp) with { Id = rejected.IssuedId });
             return;
         }
 

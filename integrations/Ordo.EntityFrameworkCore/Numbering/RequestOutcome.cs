@@ -9,6 +9,6 @@ internal abstract record RequestOutcome
     public sealed record Issued(DocumentNumber Number, bool IsReplayed) : RequestOutcome;
 
     /// <summary>The cause lies in this document, so the others continue.</summary>
-    /// <param name="OutOfOrderId">The ID that was issued, if the only problem is its order.</param>
-    public sealed record Rejected(string Reason, long? OutOfOrderId = null) : RequestOutcome;
+    /// <param name="IssuedId">The ID that was issued, if the document can still get that number.</param>
+    public sealed record Rejected(string Reason, long? IssuedId = null) : RequestOutcome;
 }

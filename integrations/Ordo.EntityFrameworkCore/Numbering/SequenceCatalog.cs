@@ -154,7 +154,7 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             throw new InvalidOperationException(
                 $"The database has numbers of the sequence '{sequence.Name}', but Ordo does not have that sequence. "
                     + "Connect to the original cluster, or restore it. To continue imported numbers, use "
-                    + "PlanResumeAsync()."
+                    + "PlanImportAsync()."
             );
         }
 

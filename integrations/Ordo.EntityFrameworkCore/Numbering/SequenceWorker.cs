@@ -192,12 +192,18 @@ internal sealed partial class SequenceWorker(
 
         // The sequence may serve several tenants, or a context may see documents of other tenants than its own.
         var wasOpen = batch.Keys is not null;
-        var documents = loaded.TakeWhile(document => GetTenant(document) == store.Tenant).ToList();
-        if (documents.Count < loaded.Count)
+        var documents = loaded;
+        if (loaded.Find(document => GetTenant(document) != store.Tenant) is { } foreign)
         {
-            // An open batch has several tenants only if it predates UseTenants. It is replaced with a smaller one.
+            // The tenant of the oldest document goes first, and no document overtakes one with an earlier date. An open
+            // batch has several tenants only if it predates UseTenants. It is then replaced with a smaller one.
+            documents = loaded.FindAll(document =>
+                foreign != loaded[0]
+                && GetTenant(document) == store.Tenant
+                && document.Original.Date <= foreign.Original.Date
+            );
             batch.Keys = null;
-            _nextTenant = GetTenant(loaded[documents.Count]);
+            _nextTenant = GetTenant(foreign);
             Wake();
         }
 
@@ -299,7 +305,13 @@ internal sealed partial class SequenceWorker(
     {
         store.Clear();
         var (documents, _) = await store.LoadPendingAsync(sequence, stopping).ConfigureAwait(false);
-        foreach (var document in documents)
+
+        // The reason can contain a tenant's data, so the other tenants of a common sequence do not get it.
+        foreach (
+            var document in documents.Where(document =>
+                (numberer.Settings.FindTenant(document) ?? store.Tenant) == store.Tenant
+            )
+        )
         {
             document.Write(document.Original.WithError(reason));
         }

@@ -16,8 +16,8 @@ internal sealed class TransactionGuard : SaveChangesInterceptor, IDbTransactionI
 
     public static InvalidOperationException CreateError(Exception? cause = null) =>
         new(
-            "A callback has tried to commit or end the transaction that stores its number, or has aborted it with an SQL "
-                + "error. Only add or save changes in the callback. Flush an outbox in OnCommitted() instead.",
+            "A callback has tried to commit or end the transaction that stores its number, or has aborted it with an "
+                + "SQL error. Only add or save changes in the callback. Flush an outbox in OnCommitted() instead.",
             cause
         );
 

@@ -6,12 +6,15 @@ namespace Ordo.EntityFrameworkCore;
 internal sealed class Adoption(Numberer numberer, TenantList tenants)
 {
     /// <summary>This is above the column's default, and far below the timestamp of any new document.</summary>
-    private const long FirstTimestamp = 2;
+    private const long FirstTimestamp = NumberingRecord.InitialTimestamp + 1;
 
     /// <summary>It includes rows that are already adopted, so a new plan continues an interrupted order.</summary>
     private readonly Dictionary<(string? Tenant, string Sequence, string Number), DateOnly?> _dates = [];
     private readonly Dictionary<(string? Database, string? Table, string Row), string> _sequences = [];
     private readonly HashSet<(string Sequence, string Number)> _legacyNumbers = [];
+
+    /// <summary>The sequences whose unadopted rows already name them.</summary>
+    private readonly HashSet<(string? Tenant, string Sequence)> _namedSequences = [];
 
     /// <summary>Adds an imported document to the plan, and returns its sequence.</summary>
     public string Add(string? tenant, DocumentEntry document)
@@ -23,6 +26,11 @@ internal sealed class Adoption(Numberer numberer, TenantList tenants)
             throw new InvalidOperationException(
                 $"Two documents of '{sequence}' have the number {record.Number}. Separate them in UseSequence()."
             );
+        }
+
+        if (record is { IsUnadopted: true, Sequence: not null })
+        {
+            _namedSequences.Add((tenant, sequence));
         }
 
         return sequence;
@@ -44,23 +52,33 @@ internal sealed class Adoption(Numberer numberer, TenantList tenants)
 
         async Task AdoptAllAsync(DocumentStore store)
         {
-            while (await LoadPageAsync(store, cancellationToken).ConfigureAwait(false) is { Count: > 0 } page)
+            var named = _namedSequences.Where(pair => pair.Tenant == store.Tenant).Select(pair => pair.Sequence);
+            foreach (var sequence in named.Append(null))
             {
-                page.ForEach(document => document.Write(Adopt(document, timestamps)));
-                await store.WriteAsync(cancellationToken).ConfigureAwait(false);
-                store.Clear();
+                while (await LoadPageAsync(store, sequence, cancellationToken).ConfigureAwait(false) is [_, ..] page)
+                {
+                    page.ForEach(document => document.Write(Adopt(document, timestamps)));
+                    await store.WriteAsync(cancellationToken).ConfigureAwait(false);
+                    store.Clear();
+                }
             }
         }
     }
 
+    /// <param name="sequence">Null for the rows that name no sequence. These include drafts that lack a key.</param>
     private static ValueTask<List<DocumentEntry>> LoadPageAsync(
         DocumentStore store,
+        string? sequence,
         CancellationToken cancellationToken
     ) =>
         store
             .QueryAsync(type =>
                 type.QueryEntities(store.Context)
-                    .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == null)
+                    .Where(entity => EF.Property<string?>(entity, Columns.Sequence) == sequence)
+                    .Where(entity =>
+                        sequence == null
+                        || EF.Property<long>(entity, Columns.Timestamp) == NumberingRecord.InitialTimestamp
+                    )
                     .Where(entity =>
                         EF.Property<Guid?>(entity, Columns.Key) == null
                         || !string.IsNullOrEmpty(EF.Property<string?>(entity, type.NumberProperty))
@@ -78,7 +96,7 @@ internal sealed class Adoption(Numberer numberer, TenantList tenants)
             return record with { Key = Guid.NewGuid() };
         }
 
-        var sequence = GetSequence(document);
+        var sequence = record.Sequence ?? GetSequence(document);
         if (!timestamps.TryGetValue((sequence, record.Number), out var timestamp))
         {
             throw new InvalidOperationException(

@@ -42,7 +42,10 @@ public enum DiscrepancyKind
     /// <summary>Ordo has issued the number for another document than the one that has it.</summary>
     KeyMismatch = 3,
 
-    /// <summary>A restore has made the document a draft again. Finalize it, and do not void its number.</summary>
+    /// <summary>
+    /// Ordo has issued the number for a document that is a draft again, usually after a restore. Make it final, and it
+    /// gets that number.
+    /// </summary>
     IssuedForDraft = 4,
 
     /// <summary>Ordo has issued the number for a rejected document. Retry the document, or void the number.</summary>

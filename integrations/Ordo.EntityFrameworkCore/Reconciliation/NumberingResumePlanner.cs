@@ -31,7 +31,7 @@ internal sealed class NumberingResumePlanner(Numberer numberer, TenantList tenan
             var imports = store.QueryAsync(type => type.QueryUnadopted(store.Context));
             await foreach (var document in imports.WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                _sequences.Add(_adoption.GetSequence(document));
+                _sequences.Add(document.Original.Sequence ?? _adoption.GetSequence(document));
                 store.Clear();
             }
         }
@@ -73,7 +73,7 @@ internal sealed class NumberingResumePlanner(Numberer numberer, TenantList tenan
                 }
 
                 finalCount++;
-                adoptedCount += record.Sequence is null ? 1 : 0;
+                adoptedCount += record.IsUnadopted ? 1 : 0;
                 var number = record.Number ?? await FindIssuedAsync(record, cancellationToken).ConfigureAwait(false);
                 var used = new UsedNumber(sequence, number);
                 if (record.Id == NumberingRecord.LegacyId || (isImported && isLegacy?.Invoke(used) is true))
@@ -103,12 +103,7 @@ internal sealed class NumberingResumePlanner(Numberer numberer, TenantList tenan
                     !string.IsNullOrEmpty(EF.Property<string?>(entity, type.NumberProperty))
                     || EF.Property<NumberState>(entity, Columns.State) == NumberState.Pending
                 );
-            return _sequences?.ToList() is not { } names
-                ? final
-                : final.Where(entity =>
-                    EF.Property<string?>(entity, Columns.Sequence) == null
-                    || names.Contains(EF.Property<string>(entity, Columns.Sequence))
-                );
+            return _sequences is null ? final : DocumentType.InSequencesOrNone(final, [.. _sequences]);
         });
 
     /// <summary>A sequence is not unused if Ordo has already issued the number of a pending document.</summary>

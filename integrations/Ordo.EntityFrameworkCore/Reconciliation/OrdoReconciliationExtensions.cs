@@ -20,7 +20,7 @@ public static class OrdoReconciliationExtensions
     /// <param name="cancellationToken">Cancels the comparison.</param>
     /// <returns>The discrepancies, ordered by sequence and number.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The context has no documents or tenants, it is in a transaction, or a row has a number but no sequence.
+    /// The context has no documents or tenants, it is in a transaction, or an imported row is not adopted.
     /// </exception>
     /// <exception cref="OrdoException">A register could not be read.</exception>
     public static async Task<IReadOnlyList<Discrepancy>> ReconcileNumbersAsync(
@@ -81,7 +81,11 @@ public static class OrdoReconciliationExtensions
     /// <summary>
     /// Adds a document that has a number from another system. Adopt it afterward with <see cref="PlanImportAsync"/>.
     /// </summary>
-    /// <remarks>No callback runs for it. Until it is adopted, its sequence numbers no new documents.</remarks>
+    /// <remarks>
+    /// No callback runs for it. Until it is adopted, it can be deleted, and its sequence numbers no new documents. Only
+    /// another instance that has already used the sequence continues. A new document that gets an imported number there
+    /// is rejected.
+    /// </remarks>
     /// <param name="context">A context of the document's tenant.</param>
     /// <param name="document">A new entity with its number and date.</param>
     public static void AddWithExistingNumber(this DbContext context, object document)
@@ -95,7 +99,7 @@ public static class OrdoReconciliationExtensions
     /// Plans how Ordo continues the numbers of imported rows, while all other sequences keep working.
     /// </summary>
     /// <remarks>
-    /// The call changes nothing. The plan covers the rows that have a number but no sequence, and needs the admin
+    /// The call changes nothing. The plan covers the rows that are not adopted yet, and needs the admin
     /// permission only on their sequences. First stop whatever else issues those numbers.
     /// </remarks>
     /// <param name="context">A context of any tenant.</param>
@@ -154,7 +158,7 @@ public static class OrdoReconciliationExtensions
     /// <param name="cancellationToken">Cancels the export. Do not use an incomplete file.</param>
     /// <returns>The number of rows, without the header.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The context has no documents or tenants, or a row has a number but no sequence.
+    /// The context has no documents or tenants, or an imported row is not adopted.
     /// </exception>
     public static async Task<long> ExportUsedNumbersAsync(
         this DbContext context,

@@ -21,24 +21,23 @@ internal sealed class TenantList(Numberer numberer, List<string?> names)
             );
         }
 
-        if (await FindSampleAsync(caller, cancellationToken).ConfigureAwait(false) is not { } key)
+        var sample = await FindSampleAsync(caller, cancellationToken).ConfigureAwait(false);
+
+        // A context without a tenant must not inherit the caller's, or it would see the sample for the wrong reason.
+        Task<bool> search;
+        using (ExecutionContext.SuppressFlow())
+        {
+            search = Task.Run(() => list.CheckTenantsAndFindAsync(sample, cancellationToken), cancellationToken);
+        }
+
+        if (await search.ConfigureAwait(false))
         {
             return list;
         }
 
-        foreach (var tenant in list.Names)
-        {
-            var store = numberer.OpenStore(tenant);
-            await using var disposal = store.ConfigureAwait(false);
-            if (await store.Context.AnyRecordAsync(row => row.Key == key, cancellationToken).ConfigureAwait(false))
-            {
-                return list;
-            }
-        }
-
         throw new InvalidOperationException(
-            "This context sees documents that the package does not find through its own contexts, so the result would be "
-                + "incomplete. Call UseTenants() with a list of all tenants in AddOrdoNumbering()."
+            "This context sees documents that the package does not find through its own contexts, so the result "
+                + "would be incomplete. Call UseTenants() with a list of all tenants in AddOrdoNumbering()."
         );
     }
 
@@ -50,6 +49,24 @@ internal sealed class TenantList(Numberer numberer, List<string?> names)
             var store = numberer.OpenStore(tenant);
             await using var disposal = store.ConfigureAwait(false);
             await work(store).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Checks that each tenant can be set, and returns false if none of them sees the sample.</summary>
+    private async Task<bool> CheckTenantsAndFindAsync(Guid? sample, CancellationToken cancellationToken)
+    {
+        var isFound = sample is null;
+        await ForEachAsync(CheckAsync).ConfigureAwait(false);
+        return isFound;
+
+        async Task CheckAsync(DocumentStore store)
+        {
+            store.ThrowIfContextHasOtherTenant();
+            isFound =
+                isFound
+                || await store
+                    .Context.AnyRecordAsync(row => row.Key == sample, cancellationToken)
+                    .ConfigureAwait(false);
         }
     }
 

@@ -23,7 +23,12 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
     /// <remarks>A loaded draft is not read again. If another process has saved it, this save must conflict.</remarks>
     public bool NeedsStoredValues =>
         Entry.State != EntityState.Added
-        && (_isAttached || document.Original.State is NumberState.Pending or NumberState.Rejected);
+        && (
+            _isAttached
+            || document.Original
+                is { State: NumberState.Pending or NumberState.Rejected }
+                    or { State: NumberState.Numbered, IsUnadopted: true }
+        );
 
     private EntityEntry Entry => document.Entry;
 
@@ -68,18 +73,17 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
                 : document.Original;
         if (Entry.State == EntityState.Deleted)
         {
-            Require(saved.IsDraft, "A final document cannot be deleted. Once it is numbered, issue a credit note.");
+            var isImport = saved is { State: NumberState.Numbered, IsUnadopted: true };
+            Require(
+                saved.IsDraft || isImport,
+                "A final document cannot be deleted. Once it is numbered, issue a credit note."
+            );
             return false;
         }
 
-        if (Entry.State == EntityState.Added && current is { State: NumberState.Numbered, Sequence: null })
+        if (Entry.State == EntityState.Added && current is { State: NumberState.Numbered, Id: null })
         {
-            // AddWithExistingNumber has marked it. It stays without a sequence until it is adopted.
-            Require(
-                current.Number is not null,
-                $"Set {document.Type.NumberProperty} to the number that it already has."
-            );
-            document.Write(current with { Timestamp = 1 });
+            PrepareImport(current);
             return false;
         }
 
@@ -128,6 +132,26 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             { IsDraft: true } when Entry.State == EntityState.Added => saved.Timestamp,
             _ => saved.Timestamp + 1,
         };
+
+    /// <summary>Completes an entity that <c>AddWithExistingNumber</c> has marked.</summary>
+    /// <remarks>
+    /// With the sequence in the row, the unique index keeps any other document from getting the same number. That also
+    /// holds in an instance that has already checked the sequence, and does not know of the import.
+    /// </remarks>
+    private void PrepareImport(NumberingRecord current)
+    {
+        Require(current.Number is not null, $"Set {document.Type.NumberProperty} to the number that it already has.");
+        var sequence = GetSequence(Entry.Entity);
+        document.Write(
+            current with
+            {
+                Sequence = sequence,
+                Tenant = GetTenant(),
+                Timestamp = NumberingRecord.InitialTimestamp,
+            }
+        );
+        numberer.Sequences.Forget(sequence);
+    }
 
     /// <remarks>A rejected document with an ID has been issued a number, which deleting the draft would lose.</remarks>
     private bool ReturnsToDraft(NumberingRecord saved) =>

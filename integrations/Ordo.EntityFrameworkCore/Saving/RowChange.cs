@@ -32,7 +32,7 @@ internal sealed record RowChange(
         var isTracked = document.Entry.State != EntityState.Detached;
         var values = RowValue.ListAll(document.Entry);
         var getsAllChanges = Before is null
-            ? !values.Exists(value => isTracked && value.Entry is { IsModified: true })
+            ? !values.Exists(value => value.IsEdited)
             : values.Where(IsOwnToken).All(token => token.IsEqualTo(Before.GetValueOrDefault(token.Path)));
 
         List<RowValue> tokens = [];
@@ -46,7 +46,7 @@ internal sealed record RowChange(
             {
                 continue;
             }
-            else if (value.Entry is null || !After.ContainsKey(value.Path))
+            else if (value.Entry is null || !After.ContainsKey(value.Path) || (Before is null && value.IsEdited))
             {
                 getsAllChanges = false;
             }

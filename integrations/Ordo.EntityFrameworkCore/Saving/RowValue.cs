@@ -15,13 +15,17 @@ namespace Ordo.EntityFrameworkCore;
 /// <param name="Entry">Changes the value in a tracked entity. Null if the package cannot change it.</param>
 internal readonly record struct RowValue(string Path, object? Value, IProperty? Property, PropertyEntry? Entry)
 {
-    /// <summary>Lists the values of an entity. Owned collections in other tables are not part of its row.</summary>
+    /// <summary>Lists the values of an entity and of everything that it owns, even in other tables.</summary>
     public static List<RowValue> ListAll(EntityEntry entry)
     {
         List<RowValue> values = [];
         AddEntity(values, entry, "");
         return values;
     }
+
+    /// <summary>Whether the application has changed the value of a tracked entity, and has not saved it.</summary>
+    public bool IsEdited =>
+        Entry is { EntityEntry.State: not EntityState.Detached } entry && !IsEqualTo(entry.OriginalValue);
 
     public bool IsEqualTo(object? other) => Property?.GetValueComparer().Equals(Value, other) ?? Equals(Value, other);
 
@@ -85,6 +89,12 @@ internal readonly record struct RowValue(string Path, object? Value, IProperty? 
         List<object> items = content switch
         {
             null => [],
+
+            // The rows of another table have no order, so sort them by their values.
+            IEnumerable rows when member.IsCollection && !memberType.IsMappedToJson() =>
+            [
+                .. rows.OfType<object>().OrderBy(row => Describe(memberType, row), StringComparer.Ordinal),
+            ],
             IEnumerable elements when member.IsCollection => [.. elements.OfType<object>()],
             _ => [content],
         };
@@ -104,11 +114,21 @@ internal readonly record struct RowValue(string Path, object? Value, IProperty? 
         }
     }
 
+    /// <remarks>The database can add trailing zeros to a decimal, which must not change the order.</remarks>
+    private static string Describe(ITypeBase type, object item) =>
+        string.Join(
+            '|',
+            type.GetProperties()
+                .Where(property => !property.IsShadowProperty())
+                .Select(property => property.GetGetter().GetClrValue(item))
+                .Select(value => value is decimal amount ? (double)amount : value)
+        );
+
     private static IEnumerable<(IPropertyBase Member, ITypeBase Type)> GetNested(ITypeBase type)
     {
         var complex = type.GetComplexProperties()
             .Select(member => ((IPropertyBase)member, (ITypeBase)member.ComplexType));
-        var owned = GetOwned(type).Where(navigation => navigation.TargetEntityType.IsMappedToJson());
+        var owned = GetOwned(type);
         return complex.Concat(owned.Select(member => ((IPropertyBase)member, (ITypeBase)member.TargetEntityType)));
     }
 
