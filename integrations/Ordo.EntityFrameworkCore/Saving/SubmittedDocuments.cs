@@ -1,5 +1,3 @@
-using Microsoft.EntityFrameworkCore.Metadata;
-
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>The documents that one context has made pending in one transaction.</summary>
