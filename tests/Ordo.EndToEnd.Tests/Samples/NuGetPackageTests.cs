@@ -134,8 +134,9 @@ public sealed class NuGetPackageTests : IDisposable
             ),
             TestCancellationToken
         );
-        await RunDotnetAsync(
+        var build = await TestChildProcess.RunAsync(
             folder,
+            "dotnet",
             [
                 "build",
                 "Outbox.cs",
@@ -146,6 +147,7 @@ public sealed class NuGetPackageTests : IDisposable
                 $"-p:RestoreFallbackFolders={GetNuGetCacheFolders().First()}",
             ]
         );
+        Assert.True(build.ExitCode == 0, string.Join('\n', build.OutputLines));
 
         var result = await TestChildProcess.RunAsync(
             folder,
