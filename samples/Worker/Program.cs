@@ -9,7 +9,8 @@ if (builder.Configuration.GetSection("Ordo:Endpoints").Exists())
 }
 else
 {
-    builder.AddOrdoMember();
+    // The member uses Raft unless the setting Ordo:backend selects the optional etcd backend.
+    builder.AddOrdoMember(options => options.AddEtcdBackend());
 }
 
 builder.Services.AddHostedService<TicketPrinter>();

@@ -67,6 +67,7 @@ public sealed class ProjectReferenceTests
                 "Ordo.Protocol",
                 "Ordo.Client",
                 "Ordo.Server",
+                "Ordo.Server.Etcd",
                 "Ordo.AspNetCore",
                 "Ordo.EntityFrameworkCore",
             ],

@@ -59,7 +59,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
         );
         await console.ShowsAsync("Healthy Quorum 3 of 3 voters working, 2 needed");
         Assert.Equal(1, (await cluster.GetMemberClient(follower).NextIdsAsync("tickets")).FirstIssuedId);
-        await console.ShowsAsync("sequences 1 of");
+        await console.ShowsAsync("GiB sequences");
         await Expect(console.Rows).ToContainTextAsync([" ms", " ms", " ms"]);
         await Expect(console.Main.Locator(".u-axis")).ToHaveCountAsync(4);
         await console.AssertAccessibleAsync();

@@ -194,8 +194,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await CallAsync("DELETE sequences/invoices?purge=true");
         await console.GoToAsync("sequences?search=invoices");
         await console.Link("Show the history of the name invoices").ClickAsync();
-        await console.ShowsAsync("purge last: 2026/100");
-        await console.ShowsAsync("reason: Import");
+        await console.ShowsAsync("allows its numbers to repeat. Its last number was 2026/100.");
+        await console.ShowsAsync("The reason was \"Import\".");
     }
 
     [Fact]
