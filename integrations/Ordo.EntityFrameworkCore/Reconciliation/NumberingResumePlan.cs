@@ -26,7 +26,7 @@ public sealed class NumberingResumePlan
     /// <exception cref="InvalidOperationException">A number was imported after the plan was made.</exception>
     public async Task ApplyAsync(CancellationToken cancellationToken = default)
     {
-        // Rows without a sequence hold back new documents, so the counters must be raised first.
+        // Unadopted rows hold back new documents, so the counters must be raised first.
         await _plan.ApplyAsync(progress: null, cancellationToken).ConfigureAwait(false);
         await _adoption.ApplyAsync(cancellationToken).ConfigureAwait(false);
     }

@@ -21,7 +21,7 @@ internal sealed class StatusReporter(
     public HostStatus HostStatus { get; set; }
 
     /// <summary>
-    /// Whether the peers should get a status at once, because the backend has news for them, or because a problem has
+    /// Whether the peers should get a status at once, because the backend has asked for one, or because a problem has
     /// begun or ended since the last one.
     /// </summary>
     public bool IsPublishedStatusOutdated =>

@@ -43,7 +43,7 @@ public interface IHistoryStore : IHistoryReader, IDisposable
 }
 
 /// <summary>
-/// Stands in for a store that could not be opened. Every read throws. An empty store would instead report each
+/// Replaces a store that could not be opened. Every read throws. An empty store would instead report each
 /// idempotency key as unused, and a retry would get a second number.
 /// </summary>
 internal sealed class DamagedHistoryStore(string damage) : IHistoryStore

@@ -61,8 +61,8 @@ internal sealed class WaitingReads : IStateListener
             }
             catch (HistoryReadException)
             {
-                // The member is not told of the damage here. The client's retry or the scrub finds it again, and starts
-                // the repair.
+                // The member does not learn of the damage here. The client's retry or the scrub finds it again, and
+                // starts the repair.
                 read.OnFailed(Member.HistoryDamagedFailure);
             }
         }

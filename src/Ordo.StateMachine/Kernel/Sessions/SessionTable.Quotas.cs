@@ -10,8 +10,8 @@ namespace Ordo.StateMachine;
 internal sealed partial class SessionTable
 {
     /// <summary>
-    /// Makes room for a new session if it would exceed a quota. The least recently used session of the user who has the
-    /// most sessions is evicted. If the sender has exceeded its own limit, one of the sender's sessions is evicted
+    /// Frees space for a new session if it would exceed a quota. The least recently used session of the user who has
+    /// the most sessions is evicted. If the sender has exceeded its own limit, one of the sender's sessions is evicted
     /// instead.
     /// </summary>
     /// <remarks>
@@ -66,7 +66,7 @@ internal sealed partial class SessionTable
     }
 
     /// <summary>
-    /// Makes room for a response by evicting the same user's idle sessions that still store responses. Returns a
+    /// Frees space for a response by evicting the same user's idle sessions that still store responses. Returns a
     /// rejection if that frees too little.
     /// </summary>
     private CommandResult? FreeSpaceForResponse(Session session, ulong number, CommandContext context)
