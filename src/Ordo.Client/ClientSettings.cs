@@ -49,7 +49,7 @@ internal sealed record ClientSettings(
     /// <summary>How long a new client waits to learn whether its other endpoints belong to another cluster.</summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>
+    /// <summary>How long disposal waits for the session to close. A session that stays open expires after a day.</summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the IP addresses of a host.</summary>
@@ -58,12 +58,8 @@ internal sealed record ClientSettings(
     private readonly long _createdAt = Clock.GetTimestamp();
     private readonly long _realCreatedAt = ClientClock.WithoutPauses(Clock).GetTimestamp();
 
-    /// <summary>The call timeout in the units of <see cref="TimeProvider.GetTimestamp"/>.</summary>
-    public long CallTimeoutInTimestampTicks { get; } = (long)(CallTimeout.TotalSeconds * Clock.TimestampFrequency);
-
     /// <summary>
-    /// The time since these settings were created. It serves as the monotonic clock for backoffs and for the deadlines
-    /// of unary calls.
+    /// The time since these settings were created. It serves as the monotonic clock for backoffs and deadlines.
     /// </summary>
     public TimeSpan ElapsedSinceCreation => Clock.GetElapsedTime(_createdAt);
 

@@ -54,20 +54,13 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         _closing = _closingTokenSource.Token;
         Logger = (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance;
         ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closing);
-        SessionStream = new SessionStream(ConnectionManager, settings, _closing);
-        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closing);
-        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker);
-        WriteInvoker = new SessionWriteInvoker(
-            UnaryInvoker,
-            new IdleAcknowledger(ConnectionManager, settings, _closing),
-            settings,
-            settings.UseSessions ? null : SessionlessInvoker
-        );
-        StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
-        LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
+        ReadInvoker = new ReadInvoker(ConnectionManager, settings, _closing);
+        WriteInvoker = new WriteInvoker(ConnectionManager, settings, _closing);
+        StreamInvoker = new ServerStreamInvoker(ReadInvoker, ConnectionManager, settings);
+        LongPollInvoker = new LongPollInvoker(ReadInvoker, settings);
         MessageWaits = new MessageWaitLimit(transport);
-        Leases = new LeasePool(UnaryInvoker, ConnectionManager, transport, settings, Logger, _closing);
-        Initializer = new InitializationInvoker(UnaryInvoker, transport, settings, _closing);
+        Leases = new LeasePool(ReadInvoker, WriteInvoker, ConnectionManager, transport, settings, Logger, _closing);
+        Initializer = new InitializationInvoker(ReadInvoker, transport, settings, _closing);
         Admin = new OrdoAdmin(this);
     }
 
@@ -78,14 +71,11 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
     internal ClientSettings Settings { get; }
 
-    internal SessionlessWriteInvoker SessionlessInvoker { get; }
-
     internal ServerStreamInvoker StreamInvoker { get; }
 
     internal MemberConnectionManager ConnectionManager { get; }
-    internal SessionStream SessionStream { get; }
-    internal UnaryCallInvoker UnaryInvoker { get; }
-    internal SessionWriteInvoker WriteInvoker { get; }
+    internal ReadInvoker ReadInvoker { get; }
+    internal WriteInvoker WriteInvoker { get; }
     internal LongPollInvoker LongPollInvoker { get; }
 
     internal MessageWaitLimit MessageWaits { get; }
@@ -113,7 +103,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     /// The credentials are invalid, or the members belong to another cluster.
     /// </exception>
     public Task ConnectAsync(TimeSpan retryFor, CancellationToken cancellationToken = default) =>
-        InitialConnection.ConnectAsync(UnaryInvoker, ConnectionManager, Settings, retryFor, cancellationToken);
+        InitialConnection.ConnectAsync(ReadInvoker, ConnectionManager, Settings, retryFor, cancellationToken);
 
     /// <inheritdoc/>
     public ISequence GetSequence(string name, bool mustExist = false)
@@ -128,7 +118,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     ) =>
-        UnaryInvoker.ListAsync(
+        ReadInvoker.ListAsync(
             static (member, request, call) => member.Sequences.ListSequencesAsync(request, call),
             after => new ListSequencesRequest
             {
@@ -153,7 +143,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     ) =>
-        UnaryInvoker.ListAsync(
+        ReadInvoker.ListAsync(
             static (member, request, call) => member.Topics.ListTopicsAsync(request, call),
             after => new ListTopicsRequest
             {
@@ -180,7 +170,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     ) =>
-        UnaryInvoker.ListAsync(
+        ReadInvoker.ListAsync(
             static (member, request, call) => member.Locks.ListLocksAsync(request, call),
             after => new ListLocksRequest
             {
@@ -217,7 +207,6 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
             .InvokeAsync(
                 static (member, request, call) => member.Tree.CommitAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -227,12 +216,12 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     /// <inheritdoc/>
     public async Task<ClusterInfo> GetClusterAsync(CancellationToken cancellationToken = default) =>
         ProtocolMapper.ToModel(
-            await UnaryInvoker
-                .InvokeReadAsync(UnaryCallInvoker.GetClusterRpc, new GetClusterRequest(), cancellationToken)
+            await ReadInvoker
+                .InvokeReadAsync(ReadInvoker.GetClusterRpc, new GetClusterRequest(), cancellationToken)
                 .ConfigureAwait(false)
         );
 
-    /// <summary>Closes the client's sessions, its unused leases and its connection.</summary>
+    /// <summary>Closes the client's session, its unused leases and its connection.</summary>
     /// <remarks>
     /// Pending calls end with <see cref="OrdoUnavailableException"/> or <see cref="OrdoOutcomeUnknownException"/>.
     /// Later calls throw <see cref="ObjectDisposedException"/>. Locks that are still held are lost. Others can get them
@@ -250,7 +239,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
         await _closingTokenSource.CancelAsync().ConfigureAwait(false);
         Leases.MarkAllLost();
-        SessionStream.Close();
+        WriteInvoker.Close();
         await ReleaseResourcesAsync().ConfigureAwait(false);
     }
 
@@ -268,7 +257,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
         _closingTokenSource.Cancel();
         Leases.MarkAllLost();
-        SessionStream.Close();
+        WriteInvoker.Close();
 
         // Unlike the task itself, the result of WhenAny never throws.
         var released = Task.WhenAny(DetachedExecutionContext.RunAsync(ReleaseResourcesAsync));
@@ -279,9 +268,8 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
     private async Task ReleaseResourcesAsync()
     {
-        // Once the receive loop has ended, it cannot open another session.
-        await SessionStream.ReceiveLoopTask.ConfigureAwait(false);
-        await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync())
+        await WriteInvoker.StreamLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(CloseSessionAsync(), Leases.CloseUnusedAsync())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
         if (Settings.OwnsCertificate)
@@ -292,17 +280,14 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         _closingTokenSource.Dispose();
     }
 
-    /// <summary>Makes one brief attempt to close the client's sessions, without disposing of the client.</summary>
-    internal Task CloseSessionsAsync()
-    {
-        ulong[] sessionIds = [SessionStream.SessionId, WriteInvoker.SessionId];
-        return UnaryInvoker.SendClosingRequestsAsync(
+    /// <summary>Makes one brief attempt to close the client's session, without disposing of the client.</summary>
+    internal Task CloseSessionAsync() =>
+        ReadInvoker.SendClosingRequestsAsync<DeleteSessionRequest>(
             static (member, request, options) => member.Sessions.DeleteSessionAsync(request, options),
-            sessionIds.Where(id => id != 0).Select(id => new DeleteSessionRequest { Id = id })
+            WriteInvoker.SessionId is > 0 and var id ? [new() { Id = id }] : []
         );
-    }
 
-    /// <summary>Queues a request for the session stream. Any failure is reported through the returned task.</summary>
+    /// <summary>Starts a write that the stream can carry. Any failure is reported through the returned task.</summary>
     /// <param name="declaration">The declaration that the cluster must confirm first, or null.</param>
     internal ValueTask<TResult> ExecuteAsync<TResult>(
         IMessage payload,
@@ -311,8 +296,8 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         CancellationToken cancellationToken
     )
     {
-        var deadline = Settings.Clock.GetTimestamp() + Settings.CallTimeoutInTimestampTicks;
-        var request = PendingRequest<TResult>.Rent(payload, readResult, deadline, cancellationToken);
+        var request = PendingRequest<TResult>.Rent(payload, readResult, Settings.CallTimeout, cancellationToken);
+        request.UnaryCall = Settings.UseSessions ? null : WriteInvoker.Bind(payload);
         if (declaration is { IsConfirmed: false } && _disposedFlag == 0)
         {
             _ = Declarations!.EnsureStartedAsync();
@@ -320,7 +305,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         }
         else
         {
-            Submit(request);
+            WriteInvoker.Submit(request);
         }
 
         return request.CallerTask;
@@ -337,38 +322,11 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         // After a cancellation or disposal, Submit fails the request without sending it.
         if (!abort.IsCancellationRequested && declaration.GetFailure() is { } failure)
         {
-            request.SetException(failure);
+            request.Complete(failure);
             return;
         }
 
-        // The timeout starts again. A request that is sent just before its deadline would get an unknown outcome.
-        request.Deadline = Settings.Clock.GetTimestamp() + Settings.CallTimeoutInTimestampTicks;
-        Submit(request);
-    }
-
-    private void Submit<TResult>(PendingRequest<TResult> request)
-    {
-        var cancellationToken = request.CancellationToken;
-        if (_disposedFlag != 0)
-        {
-            request.SetException(new ObjectDisposedException(typeof(OrdoClient).FullName));
-        }
-        else if (cancellationToken.IsCancellationRequested)
-        {
-            request.SetException(
-                new OperationCanceledException(
-                    "The call was canceled before its request was sent. Nothing was changed in the cluster.",
-                    cancellationToken
-                )
-            );
-        }
-        else if (Settings.UseSessions)
-        {
-            SessionStream.SubmitRequest(request);
-        }
-        else
-        {
-            _ = SessionlessInvoker.CompleteAsync(request);
-        }
+        // The timeout starts only now. A request that is sent just before its deadline would get an unknown outcome.
+        WriteInvoker.Submit(request);
     }
 }

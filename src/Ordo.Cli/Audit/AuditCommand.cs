@@ -54,7 +54,7 @@ internal static class AuditCommand
     /// <param name="name">A name that the user may read, or an empty string if the user may read the whole log.</param>
     public static async Task<DateTimeOffset?> FindHistoryStartAsync(OrdoClient client, string name)
     {
-        var page = await client.UnaryInvoker.InvokeReadAsync(
+        var page = await client.ReadInvoker.InvokeReadAsync(
             static (member, request, call) => member.Audit.ListAuditRecordsAsync(request, call),
             new Proto.ListAuditRecordsRequest { Name = name, Limit = 1 },
             CancellationToken.None
@@ -66,7 +66,7 @@ internal static class AuditCommand
         OrdoClient client,
         Proto.ListAuditRecordsRequest filter
     ) =>
-        client.UnaryInvoker.ListAsync(
+        client.ReadInvoker.ListAsync(
             static (member, request, call) => member.Audit.ListAuditRecordsAsync(request, call),
             after => new Proto.ListAuditRecordsRequest(filter) { After = after },
             static page => (page.Records.AsEnumerable(), page.NextAfter),

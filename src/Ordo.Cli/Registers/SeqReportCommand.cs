@@ -55,7 +55,7 @@ internal static class SeqReportCommand
 
     private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period)
     {
-        var response = await client.UnaryInvoker.InvokeReadAsync(
+        var response = await client.ReadInvoker.InvokeReadAsync(
             static (member, request, call) => member.Registers.GetPeriodAsync(request, call),
             new Proto.GetPeriodRequest { Name = sequence.Name, Period = period },
             CancellationToken.None

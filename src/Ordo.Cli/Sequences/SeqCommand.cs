@@ -216,7 +216,7 @@ internal static class SeqCommand
 
     private static async Task ConfirmAdvanceAsync(OrdoClient client, Proto.PreviewAdvanceRequest target)
     {
-        var plan = await client.UnaryInvoker.InvokeReadAsync(
+        var plan = await client.ReadInvoker.InvokeReadAsync(
             static (member, request, call) => member.Sequences.PreviewAdvanceAsync(request, call),
             target,
             CancellationToken.None

@@ -13,7 +13,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     public async Task<LeaseInfo?> GetLeaseAsync(long id, CancellationToken cancellationToken = default)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Leases.GetLeaseAsync(request, call),
                 new GetLeaseRequest { Id = (ulong)id },
                 cancellationToken
@@ -23,7 +23,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     }
 
     public IAsyncEnumerable<LeaseInfo> ListLeasesAsync(CancellationToken cancellationToken = default) =>
-        client.UnaryInvoker.ListAsync(
+        client.ReadInvoker.ListAsync(
             static (member, request, call) => member.Leases.ListLeasesAsync(request, call),
             after => new ListLeasesRequest { After = after },
             static page => (page.Leases.Select(ProtocolMapper.ToModel), page.NextAfter),
@@ -31,7 +31,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
         );
 
     public Task RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Leases.RevokeLeaseAsync(request, call),
             new RevokeLeaseRequest { Id = (ulong)id },
             cancellationToken
@@ -60,7 +60,6 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Users.CreateUserAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -71,7 +70,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     {
         ClientLimits.CheckName(name, "user");
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Users.GetUserAsync(request, call),
                 new GetUserRequest { Name = name },
                 cancellationToken
@@ -83,7 +82,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     public async Task<UserInfo?> GetCurrentUserAsync(CancellationToken cancellationToken = default)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Users.GetCurrentUserAsync(request, call),
                 new GetCurrentUserRequest(),
                 cancellationToken
@@ -93,7 +92,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     }
 
     public IAsyncEnumerable<UserInfo> ListUsersAsync(CancellationToken cancellationToken = default) =>
-        client.UnaryInvoker.ListAsync(
+        client.ReadInvoker.ListAsync(
             static (member, request, call) => member.Users.ListUsersAsync(request, call),
             after => new ListUsersRequest { After = after },
             static page => (page.Users.Select(ProtocolMapper.ToModel), page.NextAfter),
@@ -130,7 +129,6 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Users.UpdateUserAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -144,7 +142,6 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
             client.WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Users.DeleteUserAsync(request, call),
                 new DeleteUserRequest { Name = name },
-                static (request, session) => request.Session = session,
                 cancellationToken
             ),
             OrdoErrorCode.NotFound
@@ -153,7 +150,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
 
     public async Task ConfirmBackupAsync(CancellationToken cancellationToken = default) =>
         await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Cluster.ConfirmBackupAsync(request, call),
                 new ConfirmBackupRequest(),
                 cancellationToken
@@ -163,7 +160,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     public async Task<ClusterSettings> GetSettingsAsync(CancellationToken cancellationToken = default)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Cluster.GetSettingsAsync(request, call),
                 new GetSettingsRequest(),
                 cancellationToken
@@ -188,7 +185,6 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Cluster.UpdateSettingsAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -201,7 +197,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     )
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Cluster.GetQuotasAsync(request, call),
                 new GetQuotasRequest { ReadLevel = readLevel.ToProto() },
                 cancellationToken
@@ -218,7 +214,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     {
         ArgumentException.ThrowIfNullOrEmpty(peerAddress);
         var reply = await client
-            .SessionlessInvoker.InvokeAsync(
+            .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Cluster.AddMemberAsync(request, call),
                 new AddMemberRequest { PeerAddress = peerAddress, Learner = learner },
                 cancellationToken
@@ -228,21 +224,21 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
     }
 
     public Task PromoteMemberAsync(int id, CancellationToken cancellationToken = default) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Cluster.PromoteMemberAsync(request, call),
             new PromoteMemberRequest { Id = ToMemberId(id) },
             cancellationToken
         );
 
     public Task RemoveMemberAsync(int id, CancellationToken cancellationToken = default) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Cluster.RemoveMemberAsync(request, call),
             new RemoveMemberRequest { Id = ToMemberId(id) },
             cancellationToken
         );
 
     public Task ReplaceMemberAsync(int id, CancellationToken cancellationToken = default) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Cluster.ReplaceMemberAsync(request, call),
             new ReplaceMemberRequest { Id = ToMemberId(id) },
             cancellationToken
@@ -257,7 +253,7 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
         }
 
         var reply = await client
-            .SessionlessInvoker.InvokeAsync(
+            .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Cluster.TransferLeaderAsync(request, call),
                 request,
                 cancellationToken

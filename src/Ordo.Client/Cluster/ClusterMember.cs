@@ -15,6 +15,9 @@ public sealed record ClusterMember
     /// <summary>True for a permanent learner, which clients use only if it is a configured endpoint.</summary>
     public bool Learner { get; init; }
 
+    /// <summary>The latest Raft term that the member has reported. Null if unknown, or with etcd.</summary>
+    public long? Term { get; init; }
+
     /// <summary>The last log index that the member is known to have applied.</summary>
     public long AppliedIndex { get; init; }
 

@@ -4,7 +4,7 @@ namespace Ordo.Client.Connections;
 internal static class InitialConnection
 {
     public static async Task ConnectAsync(
-        UnaryCallInvoker invoker,
+        ReadInvoker invoker,
         MemberConnectionManager connections,
         ClientSettings settings,
         TimeSpan retryFor,

@@ -1,3 +1,4 @@
+using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -7,7 +8,7 @@ namespace Ordo.Client.Connections;
 /// It opens its own connections, because the client's shared connection accepts only the members of a cluster.
 /// </remarks>
 internal sealed class InitializationInvoker(
-    UnaryCallInvoker invoker,
+    ReadInvoker invoker,
     IClientTransport transport,
     ClientSettings settings,
     CancellationToken closingToken

@@ -4,7 +4,7 @@ namespace Ordo.Client.Connections;
 
 /// <summary>Makes reads whose reply the member delays until something has changed.</summary>
 #pragma warning disable CA1001 // The semaphores need no disposal, because their wait handles are never created.
-internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings settings)
+internal sealed class LongPollInvoker(ReadInvoker invoker, ClientSettings settings)
 #pragma warning restore CA1001
 {
     /// <summary>

@@ -12,6 +12,11 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public const string TlsAdvice =
         "Check that the member has a certificate for this address from a trusted CA (CaCertificate, or --ca).";
 
+    /// <summary>What to check after a member has received a request, but has not answered it in time.</summary>
+    public const string TimeoutAdvice = "The call timed out at a reachable member. Check that the cluster has a quorum.";
+
+    public const string ClosedMessage = "The connection was closed.";
+
     /// <summary>The HTTP/2 error with which a member's TLS port answers a cleartext connection.</summary>
     private const int InadequateSecurity = 0xC;
 
@@ -46,6 +51,11 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     /// </summary>
     public bool WasRequestSent { get; init; } = true;
 
+    /// <summary>Whether the client has ended the attempt itself, in order to repeat it at another member.</summary>
+    public bool WasInterrupted { get; init; }
+
+    public bool IsTimeout => Problem is null && StatusCode == StatusCode.DeadlineExceeded;
+
     /// <summary>
     /// Whether TLS negotiation failed. This is false for an interrupted handshake, which may be caused by a crashed
     /// member rather than by a TLS problem.
@@ -57,6 +67,20 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>
         GetInnerExceptions().Any(cause => cause is HttpProtocolException { ErrorCode: 7 });
+
+    public static MemberCallException Interruption() =>
+        new(StatusCode.Unavailable, "The client has moved to another member.") { WasInterrupted = true };
+
+    /// <summary>Describes any exception of an attempt. An unexpected one counts as a failure of the connection.</summary>
+    public static MemberCallException From(Exception failure) =>
+        failure switch
+        {
+            MemberCallException known => known,
+            OperationCanceledException { InnerException: MemberCallException known } => known,
+            RpcException status => new(status),
+            ObjectDisposedException => new(StatusCode.Unavailable, ClosedMessage, failure),
+            _ => new(StatusCode.Unknown, failure.Message, failure),
+        };
 
     /// <summary>Returns the exception for the caller if the member has rejected the request, or null.</summary>
     public OrdoException? ToRejectionOrNull() =>

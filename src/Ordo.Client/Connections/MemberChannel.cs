@@ -11,14 +11,13 @@ internal sealed class MemberChannel : IDisposable
     /// <summary>A member rejects a request if this header names another cluster.</summary>
     public const string ClusterIdHeader = "ordo-cluster-id";
 
-    private const string ClosedMessage = "The connection was closed.";
-
     /// <summary>From this size on, a request can delay a probe by seconds on a slow link.</summary>
     private const int MinUploadBytes = 16 * 1024;
 
     private readonly ITransportConnection _connection;
     private readonly TimeProvider _clock;
     private volatile string? _closeReason;
+    private CancellationTokenSource _interruption = new();
 
     /// <param name="addHeaders">Completes the metadata of every call.</param>
     public MemberChannel(
@@ -61,13 +60,16 @@ internal sealed class MemberChannel : IDisposable
     /// <summary>Null while the client is still connecting, and if the transport has no other member.</summary>
     public StallDetector? StallDetector { get; set; }
 
+    /// <summary>Canceled by the next call of <see cref="Interrupt"/>.</summary>
+    public CancellationToken Interrupted => Volatile.Read(ref _interruption).Token;
+
     /// <summary>Makes one attempt of a unary call. It fails like <see cref="RunAsync"/>.</summary>
     public Task<TReply> CallUnaryAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         TimeSpan timeout,
         CancellationToken cancellationToken
-    ) => RunAsync((_, token) => SendAsync(method, request, token), timeout, isWatch: false, cancellationToken);
+    ) => RunAsync((_, token) => SendAsync(method, request, token), timeout, WaitKind.Pinned, cancellationToken);
 
     /// <summary>Makes one attempt of a unary call. Returns null if it fails or is canceled.</summary>
     public async Task<TReply?> TryCallAsync<TRequest, TReply>(
@@ -116,14 +118,17 @@ internal sealed class MemberChannel : IDisposable
     public async Task<TReply> RunAsync<TReply>(
         CallAttempt<TReply> attempt,
         TimeSpan timeout,
-        bool isWatch,
+        WaitKind kind,
         CancellationToken cancellationToken
     )
     {
+        var isWatch = kind == WaitKind.Watch;
+        var interrupted = kind == WaitKind.Pinned ? CancellationToken.None : Interrupted;
         using var timeoutSource = new CancellationTokenSource(timeout, _clock);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken,
-            timeoutSource.Token
+            timeoutSource.Token,
+            interrupted
         );
         var sendTracker = _connection.TrackNextCall();
         var stallDetector = StallDetector;
@@ -139,18 +144,19 @@ internal sealed class MemberChannel : IDisposable
             var wasCanceled = wasAborted && linkedSource.IsCancellationRequested;
             var error = failure switch
             {
+                _ when wasCanceled && interrupted.IsCancellationRequested => MemberCallException.Interruption(),
                 _ when wasCanceled => new MemberCallException(
                     StatusCode.DeadlineExceeded,
                     "The call timed out.",
                     failure
                 ),
                 RpcException status when !wasAborted || _closeReason is null => new MemberCallException(status),
-                _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? ClosedMessage, failure),
+                _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? MemberCallException.ClosedMessage, failure),
             };
             var wasWritten = sendTracker?.Complete() ?? true;
             if (error.WasRequestSent && (!wasWritten || error.IsHttp2RefusedStream))
             {
-                error = new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false };
+                error = new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false, WasInterrupted = error.WasInterrupted };
             }
 
             throw wasCanceled && cancellationToken.IsCancellationRequested
@@ -163,20 +169,10 @@ internal sealed class MemberChannel : IDisposable
         }
     }
 
-    /// <exception cref="MemberCallException">The channel was closed.</exception>
-    public AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> OpenSessionStream(
-        CancellationToken cancellationToken
-    )
-    {
-        try
-        {
-            return Sessions.Execute(cancellationToken: cancellationToken);
-        }
-        catch (ObjectDisposedException disposed)
-        {
-            throw new MemberCallException(StatusCode.Unavailable, ClosedMessage, disposed) { WasRequestSent = false };
-        }
-    }
+    /// <summary>
+    /// Ends the waits that can continue at another member. The connection stays open for those that cannot.
+    /// </summary>
+    public void Interrupt() => Interlocked.Exchange(ref _interruption, new()).Cancel();
 
     /// <summary>Closes the connection, which aborts its calls.</summary>
     public void Dispose()
@@ -191,6 +187,21 @@ internal sealed class MemberChannel : IDisposable
         _closeReason = reason;
         Dispose();
     }
+}
+
+/// <summary>What happens to a wait for a response if the member stops working.</summary>
+internal enum WaitKind
+{
+    /// <summary>The request can be sent to another member, so the wait ends when the client moves there.</summary>
+    Repeatable,
+
+    /// <summary>
+    /// A repeatable wait for a change. Silence is normal, and a member without a quorum would never see the change.
+    /// </summary>
+    Watch,
+
+    /// <summary>Only this member can answer, so the wait lasts until its timeout or the end of the connection.</summary>
+    Pinned,
 }
 
 /// <summary>Waits for one response from a member, usually after sending a request.</summary>

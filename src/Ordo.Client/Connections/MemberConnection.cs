@@ -2,51 +2,21 @@ using System.Net;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>The client's current connection, and the recent health of its member. It is thread-safe.</summary>
+/// <summary>A connection to a member. The lock of its <see cref="MemberConnectionManager"/> protects it.</summary>
 internal sealed class MemberConnection(Uri address, MemberChannel channel)
 {
-    // The client switches to another member after 3 or more consecutive "unavailable" replies that span at least 100
-    // ms. A member that is only briefly overloaded therefore keeps its clients.
-    private const int UnavailableResponseThreshold = 3;
-    private static readonly TimeSpan UnavailableDurationThreshold = TimeSpan.FromMilliseconds(100);
-
-    private readonly Lock _lock = new();
-    private volatile bool _hasAnyCallSucceeded;
-    private volatile int _consecutiveUnavailableCount;
-    private TimeSpan _unavailableSince;
-
     public Uri Address { get; } = address;
+
+    public MemberChannel Channel { get; } = channel;
 
     /// <summary>What the address resolved to, or null for a member in this process.</summary>
     public IPEndPoint? EndPoint { get; init; }
-    public MemberChannel Channel { get; } = channel;
 
-    /// <summary>Records that the member has processed a request.</summary>
-    /// <returns>True for the first success on the connection, and for the first after an "unavailable" reply.</returns>
-    public bool RecordSuccess()
-    {
-        if (_hasAnyCallSucceeded && _consecutiveUnavailableCount == 0)
-        {
-            return false;
-        }
+    /// <summary>The ID of the member that answered when the connection was opened, or 0 in this process.</summary>
+    public uint MemberId { get; init; }
 
-        lock (_lock)
-        {
-            _consecutiveUnavailableCount = 0;
-            _hasAnyCallSucceeded = true;
-            return true;
-        }
-    }
+    /// <summary>Whether the member has completed a write on this connection.</summary>
+    public bool HasWritten { get; set; }
 
-    /// <summary>Records an "unavailable" reply, and returns whether the client should fail over.</summary>
-    public bool RecordUnavailable(TimeSpan now)
-    {
-        lock (_lock)
-        {
-            _unavailableSince = _consecutiveUnavailableCount == 0 ? now : _unavailableSince;
-            _consecutiveUnavailableCount++;
-            return _consecutiveUnavailableCount >= UnavailableResponseThreshold
-                && now - _unavailableSince >= UnavailableDurationThreshold;
-        }
-    }
+    public FailureStreak ReadFailures { get; set; }
 }

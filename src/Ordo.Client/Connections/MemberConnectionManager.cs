@@ -60,6 +60,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>The members whose latest connection attempt failed, and why.</summary>
     public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures => _connectFailures.ToArray().ToDictionary();
 
+    /// <inheritdoc cref="IClientTransport.SupportsFailover"/>
+    public bool SupportsFailover => _transport.SupportsFailover;
+
     public MemberConnection? CurrentConnection => _currentConnection;
 
     /// <summary>
@@ -158,9 +161,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 _currentConnection = null;
             }
-            else if (_previousConnections.GetValueOrDefault(connection.Address) == connection)
+            else if (_otherConnections.GetValueOrDefault(connection.Address) == connection)
             {
-                _previousConnections.Remove(connection.Address);
+                _otherConnections.Remove(connection.Address);
             }
             else
             {
@@ -175,30 +178,30 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         connection.Channel.Abort(reason);
     }
 
-    /// <summary>Records that a member has processed a request, which resets its backoff.</summary>
-    public void ReportCallSuccess(MemberConnection connection)
+    /// <summary>Records that a member has served a read, which resets its backoff.</summary>
+    public void ReportReadSuccess(MemberConnection connection)
     {
-        if (connection.RecordSuccess())
+        lock (_lock)
         {
-            lock (_lock)
-            {
-                _memberSelector.RecordSuccess(connection.Address);
-            }
+            connection.ReadFailures = default;
+            _memberSelector.RecordSuccess(connection.Address);
         }
     }
 
-    /// <summary>
-    /// Records an error reply that allows a retry. After several such replies in a row, the client fails over to
-    /// another member.
-    /// </summary>
-    public void ReportUnavailableResponse(MemberConnection connection)
+    /// <summary>Records that a member could not serve a read. After several such replies, the client leaves it.</summary>
+    public void ReportUnavailableRead(MemberConnection connection)
     {
-        if (_transport.SupportsFailover && connection.RecordUnavailable(_settings.ElapsedSinceCreation))
+        bool mustLeave;
+        lock (_lock)
         {
-            Disconnect(
-                connection,
-                "The member answered several requests in a row by reporting that it is unavailable."
-            );
+            var now = _settings.ElapsedSinceCreation;
+            connection.ReadFailures = connection.ReadFailures.Add(now);
+            mustLeave = SupportsFailover && connection.ReadFailures.HasLasted(FailureStreak.MinDuration, now);
+        }
+
+        if (mustLeave)
+        {
+            Disconnect(connection, FailureStreak.Description);
         }
     }
 
@@ -213,15 +216,17 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         await connectTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         List<MemberConnection?> connections;
+        Task[] inquiries;
         lock (_lock)
         {
-            connections = [_currentConnection, .. _previousConnections.Values];
-            _previousConnections.Clear();
+            connections = [_currentConnection, .. _otherConnections.Values];
+            inquiries = [_leaderCheck, .. _inquiries.Values];
+            _otherConnections.Clear();
             _currentConnection = null;
         }
 
         connections.ForEach(connection => connection?.Channel.Dispose());
-        await _leaderCheck.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(inquiries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<MemberConnection?> ConnectToNextMemberAsync()
@@ -246,6 +251,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             lock (_lock)
             {
                 _currentConnection = connection;
+            }
+
+            if (connection is not null)
+            {
+                CloseOtherConnection(connection.Address);
             }
 
             return connection;
@@ -307,7 +317,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <exception cref="MemberCallException">No address returned the status.</exception>
     private async Task<OpenedConnection> OpenAsync(Uri address, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        ClosePreviousConnection(address);
         try
         {
             var host = new DnsEndPoint(address.IdnHost, address.Port);
@@ -331,13 +340,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             try
             {
                 var status = await channel
-                    .CallUnaryAsync(UnaryCallInvoker.GetClusterRpc, new(), timeout, attemptToken)
+                    .CallUnaryAsync(ReadInvoker.GetClusterRpc, new(), timeout, attemptToken)
                     .ConfigureAwait(false);
-                var connection = new MemberConnection(address, channel) { EndPoint = endPoint };
+                var connection = new MemberConnection(address, channel) { EndPoint = endPoint, MemberId = status.Responder };
                 channel.StallDetector = new StallDetector(
                     _settings,
                     () => channel.ReadCount,
                     () => TryGetClusterAsync(connection, Timeout.InfiniteTimeSpan),
+                    () => AskAboutSilentMember(connection),
                     reason => Disconnect(connection, reason)
                 );
                 return new OpenedConnection(connection, status);
@@ -347,18 +357,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 channel.Dispose();
                 throw;
             }
-        }
-    }
-
-    private async Task<OpenedConnection?> TryOpenAsync(Uri address, TimeSpan timeout)
-    {
-        try
-        {
-            return await OpenAsync(address, timeout, _clientClosingToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
-        {
-            return null;
         }
     }
 
@@ -543,6 +541,13 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
     private partial void LogMovedToLeader(string address);
+
+    [LoggerMessage(
+        EventId = 7,
+        Level = LogLevel.Warning,
+        Message = "Moved to {Address}, because member {Member} is silent and the cluster has gone on without it."
+    )]
+    private partial void LogLeftSilentMember(string address, uint member);
 
     private sealed record OpenedConnection(MemberConnection Connection, Cluster Status) : IDisposable
     {

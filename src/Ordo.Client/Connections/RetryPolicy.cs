@@ -1,11 +1,6 @@
 namespace Ordo.Client;
 
 /// <summary>Decides whether and when the client repeats a failed request. All kinds of calls use it.</summary>
-/// <remarks>
-/// Retrying a write in a client session is safe, because the cluster executes each numbered request at most once. For a
-/// write without a session, <see cref="Connections.SessionlessWriteInvoker"/> fails the call if a retry could execute
-/// the write twice.
-/// </remarks>
 internal sealed record RetryPolicy(Random Random)
 {
     private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(10);

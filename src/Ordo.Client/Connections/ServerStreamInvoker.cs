@@ -5,7 +5,7 @@ namespace Ordo.Client.Connections;
 
 /// <summary>Reads gRPC response streams. Until its first message, a stream is retried like a unary call.</summary>
 internal sealed class ServerStreamInvoker(
-    UnaryCallInvoker invoker,
+    ReadInvoker invoker,
     MemberConnectionManager connections,
     ClientSettings settings
 )
@@ -87,7 +87,7 @@ internal sealed class ServerStreamInvoker(
             .RetryAsync(
                 async (member, token) =>
                     (member, await WaitForFirstMessageAsync(open(member), token).ConfigureAwait(false)),
-                new CallPolicy(invoker.DeadlineForNewCall, firstMessageTimeout) { IsWatch = isWatch },
+                new ReadPolicy(invoker.DeadlineForNewCall, firstMessageTimeout) { IsWatch = isWatch },
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -102,7 +102,7 @@ internal sealed class ServerStreamInvoker(
             try
             {
                 hasMessage = await channel
-                    .RunAsync(moveNext, laterMessageTimeout, isWatch, cancellationToken)
+                    .RunAsync(moveNext, laterMessageTimeout, isWatch ? WaitKind.Watch : WaitKind.Pinned, cancellationToken)
                     .ConfigureAwait(false);
             }
             catch (MemberCallException failure)

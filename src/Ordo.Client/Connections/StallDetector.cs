@@ -5,7 +5,8 @@ namespace Ordo.Client.Connections;
 /// <summary>Reports when the member of one connection is dead, frozen or cut off. It is thread-safe.</summary>
 /// <remarks>
 /// While calls wait, the detector probes the member by asking for the cluster status. Any received data shows that the
-/// member is alive, so a probe may be delayed by a long download. The detector counts its checks instead of measuring
+/// member is alive, so a probe may be delayed by a long download. Long before it reports a stall, the detector reports
+/// a short silence, so that the client can ask the other members. The detector counts its checks instead of measuring
 /// time. A pause of this process therefore counts as one check, and is not blamed on the member.
 /// </remarks>
 internal sealed class StallDetector : IDisposable
@@ -21,6 +22,7 @@ internal sealed class StallDetector : IDisposable
 
     private readonly Func<long> _getReadCount;
     private readonly Func<Task<Cluster?>> _probe;
+    private readonly Action _onSilence;
     private readonly Action<string> _onStall;
     private readonly TimeSpan _checkInterval;
     private readonly int _maxSilentChecksDuringUpload;
@@ -38,16 +40,19 @@ internal sealed class StallDetector : IDisposable
 
     /// <param name="getReadCount">Returns <see cref="ITransportConnection.ReadCount"/>.</param>
     /// <param name="probe">Returns the member's status, or null if the call fails.</param>
+    /// <param name="onSilence">Runs at each check while a response is overdue. See <see cref="SilentMemberRule"/>.</param>
     /// <param name="onStall">Receives the reason, and must close the connection.</param>
     public StallDetector(
         ClientSettings settings,
         Func<long> getReadCount,
         Func<Task<Cluster?>> probe,
+        Action onSilence,
         Action<string> onStall
     )
     {
         _getReadCount = getReadCount;
         _probe = probe;
+        _onSilence = onSilence;
         _onStall = onStall;
         _checkInterval = settings.StallTimeout / ChecksPerStallTimeout;
         _maxSilentChecksDuringUpload = Math.Max(MaxSilentChecks, (int)(settings.CallTimeout / _checkInterval));
@@ -56,11 +61,17 @@ internal sealed class StallDetector : IDisposable
 
     public bool HasWatches => Volatile.Read(ref _watchCount) > 0;
 
-    /// <summary>Checks the member until it sends something, even if the caller stops waiting earlier.</summary>
-    public void ExpectResponse()
+    /// <summary>
+    /// Checks the member until the matching call of <see cref="EndWait"/>. If the member has sent nothing by then, the
+    /// checks continue, because calls with short timeouts would otherwise never reveal a dead member.
+    /// </summary>
+    /// <param name="isWatch">See <see cref="WaitKind.Watch"/>.</param>
+    public void BeginWait(bool isWatch)
     {
         lock (_lock)
         {
+            _waitCount++;
+            _watchCount += isWatch ? 1 : 0;
             if (!_isRunning)
             {
                 _isRunning = true;
@@ -69,18 +80,6 @@ internal sealed class StallDetector : IDisposable
                 _probesWithoutQuorum = 0;
                 _timer.Change(_checkInterval, Timeout.InfiniteTimeSpan);
             }
-        }
-    }
-
-    /// <summary>Checks the member at least until the matching call of <see cref="EndWait"/>.</summary>
-    /// <param name="isWatch">See <see cref="CallPolicy.IsWatch"/>.</param>
-    public void BeginWait(bool isWatch)
-    {
-        lock (_lock)
-        {
-            _waitCount++;
-            _watchCount += isWatch ? 1 : 0;
-            ExpectResponse();
         }
     }
 
@@ -107,6 +106,7 @@ internal sealed class StallDetector : IDisposable
     private void Check()
     {
         bool isStalled;
+        bool isOverdue;
         bool shouldProbe;
         lock (_lock)
         {
@@ -121,6 +121,9 @@ internal sealed class StallDetector : IDisposable
             }
 
             isStalled = _silentChecks >= maxSilentChecks;
+
+            // A watch may be silent, but a probe counts as an ordinary call.
+            isOverdue = _waitCount > _watchCount && _silentChecks * _checkInterval >= SilentMemberRule.MinSilence;
             _checksSinceProbe++;
             shouldProbe = !_isProbing && _checksSinceProbe >= ChecksPerProbe;
             if (shouldProbe)
@@ -134,6 +137,11 @@ internal sealed class StallDetector : IDisposable
         {
             _onStall("The connection timed out, because the member has stopped responding.");
             return;
+        }
+
+        if (isOverdue)
+        {
+            _onSilence();
         }
 
         if (shouldProbe)

@@ -68,5 +68,5 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, Consu
         Rejections.TryAsync(consumer.AcknowledgeAsync(ackId, cancellationToken), OrdoErrorCode.ConsumerMoved);
 
     private Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        client.UnaryInvoker.RetryThroughOutagesAsync(call, cancellationToken);
+        client.ReadInvoker.RetryThroughOutagesAsync(call, cancellationToken);
 }

@@ -21,14 +21,13 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
                 Fence = topic.Fence,
                 Start = start.ToProto(nameof(start)),
             },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
     public async Task<ConsumerInfo?> GetAsync(CancellationToken cancellationToken = default)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, options) => member.Consumers.GetConsumerAsync(request, options),
                 new GetConsumerRequest { Topic = topic.Name, Name = name },
                 cancellationToken
@@ -47,7 +46,6 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
                 Fence = topic.Fence,
                 Start = start.ToProto(nameof(start)),
             },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -61,7 +59,6 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
                     Name = name,
                     Fence = topic.Fence,
                 },
-                static (request, session) => request.Session = session,
                 cancellationToken
             ),
             OrdoErrorCode.ConsumerNotFound,
@@ -79,7 +76,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
     )
     {
         ClientLimits.CheckPage(limit, wait);
-        client.UnaryInvoker.ThrowIfClosed();
+        client.ReadInvoker.ThrowIfClosed();
         using var counted = wait > TimeSpan.Zero ? client.MessageWaits.Enter() : null;
         return await FetchPageAsync(limit, wait, after, cancellationToken).ConfigureAwait(false);
     }
@@ -93,7 +90,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
     )
     {
         var reply = await client
-            .UnaryInvoker.InvokePollAsync(
+            .ReadInvoker.InvokePollAsync(
                 static (member, request, options) => member.Consumers.FetchMessagesAsync(request, options),
                 remaining => new FetchMessagesRequest
                 {
@@ -112,7 +109,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
 
     // Acknowledging and dead-lettering need no client session, because the ack ID makes a second copy harmless.
     public Task AcknowledgeAsync(string ackId, CancellationToken cancellationToken = default) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, options) => member.Consumers.AcknowledgeAsync(request, options),
             new AcknowledgeRequest
             {
@@ -141,7 +138,6 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
                 Attempts = attempts,
                 ErrorMessage = Shorten(errorMessage),
             },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -152,7 +148,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         string errorMessage,
         CancellationToken cancellationToken = default
     ) =>
-        client.SessionlessInvoker.InvokeAsync(
+        client.WriteInvoker.InvokeAsync(
             static (member, request, options) => member.Consumers.DeadLetterAsync(request, options),
             new DeadLetterRequest
             {
@@ -184,7 +180,6 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         return ChangeAsync(
             static (member, request, options) => member.Consumers.ReplayAsync(request, options),
             replay,
-            static (request, session) => request.Session = session,
             cancellationToken
         );
     }
@@ -194,10 +189,10 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
     private async Task<ConsumerInfo> ChangeAsync<TRequest>(
         UnaryRpc<TRequest, Consumer> method,
         TRequest request,
-        Action<TRequest, SessionRequest> setSession,
         CancellationToken cancellationToken
-    ) =>
+    )
+        where TRequest : Google.Protobuf.IMessage =>
         ProtocolMapper.ToModel(
-            await client.WriteInvoker.InvokeAsync(method, request, setSession, cancellationToken).ConfigureAwait(false)
+            await client.WriteInvoker.InvokeAsync(method, request, cancellationToken).ConfigureAwait(false)
         );
 }

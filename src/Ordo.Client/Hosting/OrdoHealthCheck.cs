@@ -15,7 +15,7 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
             // A health check must report an outage immediately instead of retrying until the timeout.
             var cluster = client is OrdoClient grpcClient
                 ? ProtocolMapper.ToModel(
-                    await grpcClient.UnaryInvoker.GetClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
+                    await grpcClient.ReadInvoker.GetClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
                 )
                 : await client.GetClusterAsync(cancellationToken).ConfigureAwait(false);
             if (cluster is { Leader: null, Backend: { Endpoints.Count: > 0 } backend })

@@ -12,7 +12,8 @@ namespace Ordo.Client;
 /// reused, so that acquiring a lock usually takes a single command.
 /// </remarks>
 internal sealed class LeasePool(
-    UnaryCallInvoker invoker,
+    ReadInvoker invoker,
+    Requests.WriteInvoker writes,
     MemberConnectionManager connections,
     IClientTransport transport,
     ClientSettings settings,
@@ -123,9 +124,8 @@ internal sealed class LeasePool(
             return member.Leases.CreateLeaseAsync(message, options);
         };
 
-        // A grant is as safe to repeat as a read, because an unused lease expires.
         var request = new CreateLeaseRequest { Ttl = ttl.ToProto() };
-        var reply = await invoker.InvokeReadAsync(timedGrant, request, cancellationToken).ConfigureAwait(false);
+        var reply = await writes.InvokeAsync(timedGrant, request, cancellationToken).ConfigureAwait(false);
         return new ClientLease(reply.Id, ttl, sentAt, settings);
     }
 
@@ -211,16 +211,15 @@ internal sealed class LeasePool(
         try
         {
             var request = new DeleteLeaseRequest { Id = lease.Id };
-            var deadline = invoker.DeadlineForNewCall + lease.Ttl;
-            await invoker
-                .InvokeAsync(CloseRpc, request, deadline, CallKind.Read, CancellationToken.None)
+            await writes
+                .InvokeAsync(CloseRpc, request, CancellationToken.None, timeout: settings.CallTimeout + lease.Ttl)
                 .ConfigureAwait(false);
             lock (_lock)
             {
                 _groupsByTtl.GetValueOrDefault(lease.Ttl)?.Leases.Remove(lease);
             }
         }
-        catch (OrdoException)
+        catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
         {
             // The lease has already ended, or it will expire because it is no longer renewed.
         }

@@ -62,7 +62,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             }
             catch (OrdoUnavailableException) when (CanOutwaitOutage)
             {
-                await client.UnaryInvoker.DelayBeforeRetryAsync(outageCount++, cancellationToken).ConfigureAwait(false);
+                await client.ReadInvoker.DelayBeforeRetryAsync(outageCount++, cancellationToken).ConfigureAwait(false);
             }
         }
 
@@ -156,7 +156,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
                 () =>
                     client.ExecuteAsync(
                         acquisition,
-                        static (response, _) => GetToken(response.AcquireLock),
+                        static (reply, _) => GetToken((LockGrant)reply),
                         declaration: null,
                         cancellationToken
                     ),

@@ -28,7 +28,6 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
         client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Locks.DeleteLockReservationsAsync(request, call),
             new DeleteLockReservationsRequest { Name = name },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -38,7 +37,7 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
     )
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Locks.GetLockAsync(request, call),
                 new GetLockRequest { Name = name, ReadLevel = readLevel.ToProto() },
                 cancellationToken
@@ -55,7 +54,7 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
         while (true)
         {
             var current = await client
-                .UnaryInvoker.RetryThroughOutagesAsync(
+                .ReadInvoker.RetryThroughOutagesAsync(
                     token => known is null ? GetAsync(ReadLevel.Linearizable, token) : WaitForChangeAsync(known, token),
                     cancellationToken
                 )

@@ -177,6 +177,7 @@ internal static partial class ProtocolMapper
         Map(source) with
         {
             Version = source.HasVersion ? source.Version : null,
+            Term = source.HasTerm ? source.Term : null,
             Problem = source.HasProblem ? source.Problem : null,
             FreeDiskBytes = source.HasFreeDiskBytes ? source.FreeDiskBytes : null,
         };

@@ -18,7 +18,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count: 1, idempotencyKey, reference),
-            static (response, _) => response.Next.ToNumber(index: 0),
+            static (reply, _) => ((NextResponse)reply).ToNumber(index: 0),
             static number => number.Id,
             cancellationToken
         );
@@ -32,7 +32,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count, idempotencyKey, reference),
-            static (response, _) => response.Next.ToNumbers(),
+            static (reply, _) => ((NextResponse)reply).ToNumbers(),
             static numbers => numbers[0].Id,
             cancellationToken
         );
@@ -56,7 +56,7 @@ internal sealed partial class SequenceHandle
         }
 
         var reply = await client
-            .UnaryInvoker.InvokeReadAsync(
+            .ReadInvoker.InvokeReadAsync(
                 static (member, request, call) => member.Registers.PreviewNumberAsync(request, call),
                 request,
                 cancellationToken
@@ -112,7 +112,6 @@ internal sealed partial class SequenceHandle
                 Fence = Fence,
                 Period = period,
             },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -125,7 +124,6 @@ internal sealed partial class SequenceHandle
                 Fence = Fence,
                 Period = period,
             },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -140,7 +138,6 @@ internal sealed partial class SequenceHandle
                     Fence = Fence,
                     ThroughPeriod = throughPeriod,
                 },
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -173,7 +170,6 @@ internal sealed partial class SequenceHandle
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Registers.VoidNumberAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);

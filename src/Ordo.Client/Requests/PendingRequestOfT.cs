@@ -5,77 +5,81 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Extracts the result of one call from a successful response.</summary>
-/// <param name="indexInGroup">Which part of the response belongs to the call, or null if the call was not merged.</param>
-internal delegate TResult ResultReader<out TResult>(ResponseItem response, int? indexInGroup);
+/// <summary>Extracts the result of one call from a successful reply.</summary>
+/// <param name="indexInGroup">Which part of the reply belongs to the call, or null if the call was not merged.</param>
+internal delegate TResult ResultReader<out TResult>(IMessage reply, int? indexInGroup);
 
 /// <summary>A pooled request that also backs the <see cref="ValueTask{TResult}"/> that its caller awaits.</summary>
+/// <remarks>The request returns to the pool when the caller has read the result.</remarks>
 internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource<TResult>, IThreadPoolWorkItem
 {
     private static readonly RequestPool<TResult> Pool = new();
 
     private ManualResetValueTaskSourceCore<TResult> _completionSource = new() { RunContinuationsAsynchronously = true };
     private TaskCompletionSource<TResult>? _outcomeSourceAfterCancel;
+    private CancellationTokenRegistration _cancellationRegistration;
+    private ResultReader<TResult> _readResult = null!;
     private TResult? _result;
-
-    public ResultReader<TResult> ReadResult { get; private set; } = null!;
 
     public ValueTask<TResult> CallerTask => new(this, _completionSource.Version);
 
     public static PendingRequest<TResult> Rent(
         IMessage payload,
         ResultReader<TResult> readResult,
-        long deadline,
+        TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
         var request = Pool.Rent();
-        request.ReadResult = readResult;
-        request.Initialize(payload, deadline, cancellationToken);
+        request._readResult = readResult;
+        request.Initialize(payload, timeout, cancellationToken);
         return request;
     }
 
-    public override void StoreResult(ResponseItem response) => _result = ReadResult(response, IndexInGroup);
+    /// <summary>Registers a callback that ends the caller's wait when the token is canceled.</summary>
+    public void RegisterCancellation(WriteInvoker invoker)
+    {
+        if (CancellationToken.CanBeCanceled)
+        {
+            _cancellationRegistration = CancellationToken.UnsafeRegister(
+                static state =>
+                {
+                    var (invoker, request) = ((WriteInvoker, PendingRequest<TResult>))state!;
+                    if (invoker.Cancel(request) is { } error)
+                    {
+                        request._completionSource.SetException(error);
+                    }
+                },
+                (invoker, this)
+            );
+        }
+    }
 
-    /// <remarks>
-    /// The completion source would queue the caller on this thread's local queue. Another thread would then start the
-    /// send loop from the global queue before most callers have resumed, and the next batch would be small.
-    /// </remarks>
-    public override void DeliverResult() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    public override void StoreResult(IMessage reply) => _result = _readResult(reply, IndexInGroup);
+
+    public override void Complete(Exception? failure)
+    {
+        if (_outcomeSourceAfterCancel is { } abandoned)
+        {
+            CompleteAbandoned(abandoned, failure);
+        }
+        else if (failure is not null)
+        {
+            _completionSource.SetException(failure);
+        }
+        else
+        {
+            // The completion source would queue the caller on this thread's local queue. Another thread would then
+            // start the send loop from the global queue before most callers have resumed, and the next frame would be
+            // small.
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
 
     void IThreadPoolWorkItem.Execute()
     {
-        // A canceled caller is resumed by the canceling thread, which must not run its code.
-        _completionSource.RunContinuationsAsynchronously = _outcomeSourceAfterCancel is not null;
-        SetResult(_result!);
-    }
-
-    public void SetResult(TResult result)
-    {
-        if (_outcomeSourceAfterCancel is not { } abandoned)
-        {
-            _completionSource.SetResult(result);
-            return;
-        }
-
-        abandoned.TrySetResult(result);
-        if (Payload is NextRequest next)
-        {
-            OrdoClientTelemetry.RecordAbandonedIds(next.HasCount ? (int)next.Count : 1);
-        }
-    }
-
-    public override void SetException(Exception failure)
-    {
-        if (_outcomeSourceAfterCancel is not { } abandoned)
-        {
-            _completionSource.SetException(failure);
-            return;
-        }
-
-        // Mark the exception as observed, because a caller that has canceled may never await this task.
-        abandoned.TrySetException(failure);
-        _ = abandoned.Task.Exception;
+        _completionSource.RunContinuationsAsynchronously = false;
+        _completionSource.SetResult(_result!);
     }
 
     public override Exception DetachCaller()
@@ -83,8 +87,6 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
         _outcomeSourceAfterCancel = new(TaskCreationOptions.RunContinuationsAsynchronously);
         return new OrdoCanceledException<TResult>(_outcomeSourceAfterCancel.Task, CancellationToken);
     }
-
-    public override void FailCallerTask(Exception exception) => _completionSource.SetException(exception);
 
     public ValueTaskSourceStatus GetStatus(short token) => _completionSource.GetStatus(token);
 
@@ -97,7 +99,7 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
 
     public TResult GetResult(short token)
     {
-        // Reject an attempt to read the result too early. The stream still uses an incomplete request, so the finally
+        // Reject an attempt to read the result too early. The machine still uses an incomplete request, so the finally
         // block below must not return it to the pool.
         if (_completionSource.GetStatus(token) == ValueTaskSourceStatus.Pending)
         {
@@ -112,7 +114,9 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
         }
         finally
         {
-            UnregisterCancellation();
+            // This waits for a running cancellation callback, so that it cannot affect the next user of this object.
+            _cancellationRegistration.Dispose();
+            _cancellationRegistration = default;
             Debug.Assert(
                 _completionSource.Version == token,
                 "The result of a call can be read only once. Do not await the same ValueTask twice."
@@ -125,6 +129,23 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
                 ClearReferences();
                 Pool.Return(this);
             }
+        }
+    }
+
+    private void CompleteAbandoned(TaskCompletionSource<TResult> outcome, Exception? failure)
+    {
+        if (failure is not null)
+        {
+            // Mark the exception as observed, because a caller that has canceled may never await this task.
+            outcome.TrySetException(failure);
+            _ = outcome.Task.Exception;
+            return;
+        }
+
+        outcome.TrySetResult(_result!);
+        if (Payload is NextRequest next)
+        {
+            OrdoClientTelemetry.RecordAbandonedIds(next.HasCount ? (int)next.Count : 1);
         }
     }
 }

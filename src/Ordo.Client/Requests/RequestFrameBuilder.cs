@@ -6,7 +6,7 @@ namespace Ordo.Client.Requests;
 /// Builds frames, which are the gRPC messages that each carry a batch of requests. It reuses the same objects for every
 /// frame.
 /// </summary>
-internal sealed class RequestFrameBuilder
+internal sealed class RequestFrameBuilder(Func<ulong> createNonce)
 {
     /// <summary>
     /// Requests are batched into one frame up to this total size. A larger request is sent in a frame of its own.
@@ -24,7 +24,7 @@ internal sealed class RequestFrameBuilder
     public ExecuteRequest Frame { get; } = new();
 
     /// <summary>The nonce of the groups that are first sent in this frame. Sharing it saves system calls.</summary>
-    public ulong Nonce => _nonce ??= UniqueNumber.Create();
+    public ulong Nonce => _nonce ??= createNonce();
 
     /// <summary>Whether the request fits into the frame. The first request always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>

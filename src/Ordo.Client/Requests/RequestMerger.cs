@@ -34,6 +34,14 @@ internal static class RequestMerger
             _ => first.Equals(other),
         };
 
+    /// <summary>Returns the reply that a successful item contains.</summary>
+    public static IMessage GetResult(ResponseItem item) =>
+        item.Next ?? item.NextForKeys ?? item.Publish ?? item.AcquireLock ?? (IMessage)item.ReleaseLock;
+
+    /// <summary>Returns false if a group has succeeded without one of its requests, which then had no effect.</summary>
+    public static bool HasResultFor(IMessage result, int? indexInGroup) =>
+        result is not NextForKeysResponse keyed || (keyed.IssuedKeys & (1UL << indexInGroup!.Value)) != 0;
+
     public static IMessage Merge(List<IMessage> payloads)
     {
         switch (payloads[0])

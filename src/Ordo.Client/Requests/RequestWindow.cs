@@ -1,7 +1,6 @@
 namespace Ordo.Client.Requests;
 
 /// <summary>A sliding window of the pending requests of one session, indexed by request number.</summary>
-/// <remarks>It is not thread-safe. The lock of its <see cref="SessionStream"/> protects it.</remarks>
 internal sealed class RequestWindow
 {
     /// <summary>

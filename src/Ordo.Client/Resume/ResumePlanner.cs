@@ -251,7 +251,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         try
         {
             var preview = await client
-                .UnaryInvoker.InvokeReadAsync(
+                .ReadInvoker.InvokeReadAsync(
                     static (member, request, call) => member.Sequences.PreviewResumeAsync(request, call),
                     request,
                     stop

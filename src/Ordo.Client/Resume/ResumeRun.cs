@@ -88,7 +88,6 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 .WriteInvoker.InvokeAsync(
                     static (member, request, call) => member.Sequences.ResumeNewNamesAsync(request, call),
                     new ResumeNewNamesRequest { AllSequencesCreated = true },
-                    static (request, session) => request.Session = session,
                     stop
                 )
                 .ConfigureAwait(false);
@@ -111,7 +110,6 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                     .WriteInvoker.InvokeAsync(
                         static (member, request, call) => member.Sequences.ResumeSequenceAsync(request, call),
                         resume,
-                        static (request, session) => request.Session = session,
                         stop
                     )
                     .ConfigureAwait(false);

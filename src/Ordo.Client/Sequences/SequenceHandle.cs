@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Ordo.Client.Declarations;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
@@ -26,7 +27,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default) =>
         IssueAsync(
             GetIdRequest(count: 1, idempotencyKey),
-            static (response, indexInGroup) => ReadIds(response, indexInGroup).First,
+            static (reply, indexInGroup) => ReadIds(reply, indexInGroup).First,
             static id => id,
             cancellationToken
         );
@@ -46,7 +47,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Sequences.CreateSequenceAsync(request, call),
                 (options ?? new SequenceOptions()).ToRequest(name, Fence),
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -59,7 +59,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     )
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Sequences.GetSequenceAsync(request, call),
                 new GetSequenceRequest { Name = name, ReadLevel = readLevel.ToProto() },
                 cancellationToken
@@ -93,7 +93,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Sequences.UpdateSequenceAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -104,7 +103,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Sequences.ExpireSequenceKeysAsync(request, call),
             new ExpireSequenceKeysRequest { Name = name, Fence = Fence },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -124,7 +122,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
                     Purge = purge,
                     Fence = Fence,
                 },
-                static (request, session) => request.Session = session,
                 cancellationToken
             ),
             OrdoErrorCode.SequenceNotFound
@@ -155,7 +152,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         ArgumentNullException.ThrowIfNull(idempotencyKey);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Sequences.GetIdempotencyKeyAsync(request, call),
                 new GetIdempotencyKeyRequest
                 {
@@ -176,16 +173,16 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             };
     }
 
-    private static IdRange ReadIds(ResponseItem response, int? indexInGroup)
+    private static IdRange ReadIds(IMessage reply, int? indexInGroup)
     {
-        if (response.NextForKeys is { } keyed)
+        if (reply is NextForKeysResponse keyed)
         {
             var earlierKeys = keyed.IssuedKeys & ((1UL << indexInGroup!.Value) - 1);
             var own = keyed.First + ((long)ulong.PopCount(earlierKeys) * keyed.Step);
             return new IdRange(own, own, keyed.Step);
         }
 
-        var ids = response.Next.ToIdRange();
+        var ids = ((NextResponse)reply).ToIdRange();
         if (indexInGroup is not { } index)
         {
             return ids;
@@ -278,7 +275,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Sequences.AdvanceSequenceAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);

@@ -33,7 +33,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         request.Messages.Add(ToProtoMessage(message, TraceHeaders.Capture()));
         return client.ExecuteAsync(
             request,
-            static (response, indexInGroup) => response.Publish.First + (indexInGroup ?? 0),
+            static (reply, indexInGroup) => ((PublishResponse)reply).First + (indexInGroup ?? 0),
             _declaration,
             cancellationToken
         );
@@ -51,10 +51,10 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         request.Messages.Add(ToProtoMessages(messages));
         return client.ExecuteAsync(
             request,
-            static (response, indexInGroup) =>
-                response.Publish.First + indexInGroup is { } offset
+            static (reply, indexInGroup) =>
+                ((PublishResponse)reply).First + indexInGroup is { } offset
                     ? new OffsetRange(offset, offset)
-                    : response.Publish.ToOffsetRange(),
+                    : ((PublishResponse)reply).ToOffsetRange(),
             _declaration,
             cancellationToken
         );
@@ -114,10 +114,10 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         var position = start.ToProto(nameof(start));
         ClientLimits.CheckPage(limit, wait);
-        client.UnaryInvoker.ThrowIfClosed();
+        client.ReadInvoker.ThrowIfClosed();
         using var counted = wait > TimeSpan.Zero ? client.MessageWaits.Enter() : null;
         var reply = await client
-            .UnaryInvoker.InvokePollAsync(
+            .ReadInvoker.InvokePollAsync(
                 static (member, request, call) => member.Topics.ReadMessagesAsync(request, call),
                 remaining => new ReadMessagesRequest
                 {
@@ -150,7 +150,6 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                     Retention = options?.Retention?.ToProto(),
                     KeyRetention = options?.KeyRetention?.ToProto(),
                 },
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -163,7 +162,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Topics.GetTopicAsync(request, call),
                 new GetTopicRequest { Name = name, ReadLevel = readLevel.ToProto() },
                 cancellationToken
@@ -187,7 +186,6 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                     KeyRetention = update.KeyRetention?.ToProto(),
                     Clear = { update.Clear.Select(limit => (Protocol.V1.RetentionLimit)limit) },
                 },
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -198,7 +196,6 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Topics.ExpireTopicKeysAsync(request, call),
             new ExpireTopicKeysRequest { Name = name, Fence = Fence },
-            static (request, session) => request.Session = session,
             cancellationToken
         );
 
@@ -207,7 +204,6 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             client.WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Topics.DeleteTopicAsync(request, call),
                 new DeleteTopicRequest { Name = name, Fence = Fence },
-                static (request, session) => request.Session = session,
                 cancellationToken
             ),
             OrdoErrorCode.TopicNotFound
@@ -231,7 +227,6 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Topics.TrimTopicAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -245,7 +240,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     }
 
     public IAsyncEnumerable<ConsumerInfo> ListConsumersAsync(CancellationToken cancellationToken = default) =>
-        client.UnaryInvoker.ListAsync(
+        client.ReadInvoker.ListAsync(
             static (member, request, call) => member.Consumers.ListConsumersAsync(request, call),
             after => new ListConsumersRequest { After = after, Topic = name },
             static page => (page.Consumers.Select(ProtocolMapper.ToModel), page.NextAfter),

@@ -31,7 +31,7 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
     public async Task<IReadOnlyList<NodeInfo>> GetSubtreeAsync(CancellationToken cancellationToken = default)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Tree.GetSubtreeAsync(request, call),
                 new GetSubtreeRequest { Path = path },
                 cancellationToken
@@ -44,7 +44,7 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
     {
         long? firstPosition = null;
         var children = await client
-            .UnaryInvoker.ListAsync(
+            .ReadInvoker.ListAsync(
                 static (member, request, call) => member.Tree.ListChildrenAsync(request, call),
                 after => new ListChildrenRequest { Path = path, After = after },
                 page =>
@@ -124,7 +124,6 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Tree.UpdateNodeAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -153,7 +152,6 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Tree.UpdateNodeAclAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -169,7 +167,6 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
             client.WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Tree.DeleteNodeAsync(request, call),
                 request,
-                static (request, session) => request.Session = session,
                 cancellationToken
             ),
             OrdoErrorCode.NodeNotFound
@@ -233,7 +230,7 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
         while (true)
         {
             var reply = await client
-                .UnaryInvoker.RetryThroughOutagesAsync(token => PollAsync(request, token), cancellationToken)
+                .ReadInvoker.RetryThroughOutagesAsync(token => PollAsync(request, token), cancellationToken)
                 .ConfigureAwait(false);
             request.AfterPosition = reply.Position;
             foreach (var changeSet in SplitByTransaction(reply))
@@ -266,7 +263,6 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
                 .WriteInvoker.InvokeAsync(
                     static (member, request, call) => member.Tree.CreateNodeAsync(request, call),
                     creation,
-                    static (request, session) => request.Session = session,
                     cancellationToken
                 )
                 .ConfigureAwait(false);
@@ -286,7 +282,7 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
     private async Task<NodeInfo?> ReadAsync(NodeView view, CancellationToken cancellationToken)
     {
         var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
+            .ReadInvoker.InvokeReadOrDefaultAsync(
                 static (member, request, call) => member.Tree.GetNodeAsync(request, call),
                 new GetNodeRequest { Path = path, View = view },
                 cancellationToken

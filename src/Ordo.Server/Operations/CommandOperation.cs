@@ -45,6 +45,18 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     /// </summary>
     public Func<TRequest, TReply, OperationCall, Task>? AddWarning { get; init; }
 
+    /// <summary>
+    /// Returns the command that takes back a successful result, or null if the result may stand. It is used when a
+    /// client without a session has stopped waiting, and therefore never learns of the result.
+    /// </summary>
+    public Func<TRequest, CommandResult, Command?> FindUndo { get; init; } = static (_, _) => null;
+
+    /// <summary>
+    /// Submits the command of a unary call and creates the reply. Set it for a call that may keep waiting after its
+    /// command has been applied. A streamed request cannot wait, and does not use this function.
+    /// </summary>
+    public Func<TRequest, Command, OperationCall, Task<OperationResult<TReply>>>? SubmitAndWait { get; init; }
+
     public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
 
     protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
@@ -64,6 +76,11 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
         if (CheckState is not null && await CheckStateAsync(request, command, call) is { IsError: true } check)
         {
             return check.Error;
+        }
+
+        if (SubmitAndWait is not null)
+        {
+            return await SubmitAndWait(request, command, call);
         }
 
         var result = await call.SubmitAsync(command, session);

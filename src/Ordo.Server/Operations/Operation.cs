@@ -29,8 +29,8 @@ internal abstract class Operation(Type requestType)
         AuditService.Descriptor,
     ];
 
-    public MethodDescriptor Rpc { get; } =
-        Services.SelectMany(service => service.Methods).Single(rpc => rpc.InputType.ClrType == requestType);
+    public MethodDescriptor Rpc =>
+        field ??= Services.SelectMany(service => service.Methods).Single(rpc => rpc.InputType.ClrType == requestType);
 
     /// <summary>The gRPC path, such as <c>/ordo.v1.SequenceService/Next</c>.</summary>
     public string Path => $"/{Rpc.Service.FullName}/{Rpc.Name}";

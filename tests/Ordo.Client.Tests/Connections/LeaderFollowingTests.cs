@@ -88,6 +88,67 @@ public sealed class LeaderFollowingTests
         Assert.Equal(0, harness.FakeMembers[0].TotalAcceptedConnectionCount);
     }
 
+    [Fact]
+    public async Task Client_leaves_a_silent_member_once_the_cluster_has_and_resends_only_what_is_safe()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await MoveLeaderAsync(harness, leaderId: 1);
+        var (silent, other) = (harness.FakeMembers[0], harness.FakeMembers[1]);
+        var orders = harness.Client.GetSequence("orders");
+        var issuedCount = harness.Cluster.GetIssuedIdCount("orders");
+        var thawed = new TaskCompletionSource();
+        silent.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
+        silent.BeforeUnaryCallHook = _ => thawed.Task;
+        var callsAtOther = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        other.OnUnaryCallReceived = callsAtOther.Enqueue;
+        var next = orders.NextAsync().AsTask();
+        var creation = harness.Client.GetSequence("other").CreateAsync();
+        var read = orders.GetAsync();
+        var removal = harness.Client.Admin.RemoveMemberAsync(3);
+        await Wait.UntilTrueAsync(() => silent.ActiveUnaryCallCount >= 3);
+
+        // While the cluster still counts on the member, its silence may only be a slow link.
+        await harness.Client.SkipBackoffsAsync(Wait.UntilTrueAsync(() => callsAtOther.Count >= 3));
+        Assert.All(callsAtOther, method => Assert.Equal("GetCluster", method));
+
+        (harness.Cluster.LeaderId, harness.Cluster.StaleMemberId) = (2, 1);
+        await harness.Client.SkipBackoffsAsync(Task.WhenAll(next, creation, read));
+        Assert.Equal(issuedCount + 1, await next);
+        Assert.False(removal.IsCompleted);
+
+        thawed.SetResult();
+        await removal;
+        Assert.DoesNotContain("RemoveMember", callsAtOther);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Successful_reads_do_not_keep_a_client_at_a_member_that_cannot_write(bool isStreamed)
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await MoveLeaderAsync(harness, leaderId: 1);
+        var orders = harness.Client.GetSequence("orders");
+        var full = harness.FakeMembers[0];
+
+        // A read succeeds before each failure of the write.
+        full.BeforeUnaryCallHook = method => method == "CreateSequence" ? TryReadAsync() : Task.CompletedTask;
+        full.UnaryCallErrorSelector = method =>
+            method == "CreateSequence" ? FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable) : null;
+        full.NextIdHandlingSelector = _ =>
+        {
+            TryReadAsync().GetAwaiter().GetResult();
+            return NextIdRequestHandling.ReplyUnavailable;
+        };
+
+        Task write = isStreamed ? orders.NextAsync().AsTask() : harness.Client.GetSequence("other").CreateAsync();
+        await harness.Client.SkipBackoffsAsync(write);
+
+        Assert.Equal(2, (await harness.Client.GetClusterAsync()).Responder);
+
+        Task TryReadAsync() => Task.WhenAny(orders.GetAsync());
+    }
+
     private static Task MoveLeaderAsync(ClientHarness harness, int leaderId)
     {
         harness.Cluster.LeaderId = leaderId;

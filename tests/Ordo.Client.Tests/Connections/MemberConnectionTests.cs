@@ -15,15 +15,13 @@ public sealed class MemberConnectionTests
         channel.Dispose();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
             channel.CallUnaryAsync(
-                UnaryCallInvoker.GetClusterRpc,
+                ReadInvoker.GetClusterRpc,
                 new GetClusterRequest(),
                 TimeSpan.FromSeconds(1),
                 CancellationToken.None
             )
         );
         Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasRequestSent));
-        var stream = Assert.Throws<MemberCallException>(() => channel.OpenSessionStream(CancellationToken.None));
-        Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasRequestSent));
     }
 
     [Fact]
@@ -32,7 +30,7 @@ public sealed class MemberConnectionTests
         using var channel = CreateUnreachableChannel();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
             channel.CallUnaryAsync(
-                UnaryCallInvoker.GetClusterRpc,
+                ReadInvoker.GetClusterRpc,
                 new GetClusterRequest(),
                 TimeSpan.FromSeconds(30),
                 CancellationToken.None
@@ -62,7 +60,7 @@ public sealed class MemberConnectionTests
             }
         };
         var call = channel.CallUnaryAsync(
-            UnaryCallInvoker.GetClusterRpc,
+            ReadInvoker.GetClusterRpc,
             new GetClusterRequest(),
             TimeSpan.FromMinutes(1),
             cancellationSource.Token
@@ -71,22 +69,6 @@ public sealed class MemberConnectionTests
             ? (await Assert.ThrowsAsync<OperationCanceledException>(() => call)).InnerException
             : await Assert.ThrowsAsync<MemberCallException>(() => call);
         Assert.True(Assert.IsType<MemberCallException>(failure).WasRequestSent);
-    }
-
-    [Fact]
-    public void Sustained_unavailability_triggers_failover()
-    {
-        using var channel = CreateUnreachableChannel();
-        var connection = new MemberConnection(UnreachableAddress, channel);
-        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(0)));
-        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(10)));
-        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(20)));
-        Assert.True(connection.RecordUnavailable(MillisecondsToTimeSpan(100)));
-        Assert.True(connection.RecordSuccess());
-        Assert.False(connection.RecordSuccess());
-        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(110)));
-        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(300)));
-        Assert.True(connection.RecordUnavailable(MillisecondsToTimeSpan(310)));
     }
 
     [Fact]
@@ -188,6 +170,4 @@ public sealed class MemberConnectionTests
         var settings = ClientHarness.CreateSettings(new OrdoClientOptions());
         return new MemberChannel(new NetworkTransport(settings).Connect(address), settings.Clock);
     }
-
-    private static TimeSpan MillisecondsToTimeSpan(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

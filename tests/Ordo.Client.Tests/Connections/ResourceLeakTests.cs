@@ -123,7 +123,7 @@ public sealed class ResourceLeakTests
     }
 
     private static bool HasNoStreamsOrPendingRequests(OrdoClient client) =>
-        client.SessionStream is { ReceiveLoopTask.IsCompleted: true, PendingRequestCount: 0 };
+        client.WriteInvoker.StreamLoopTask.IsCompleted && client.WriteInvoker.Locked(machine => machine.PendingCount) == 0;
 
     private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
     {

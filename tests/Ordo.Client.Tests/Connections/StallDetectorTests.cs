@@ -12,11 +12,12 @@ public sealed class StallDetectorTests : IDisposable
     private long _readCount;
     private int _probeCount;
     private bool _isStalled;
+    private int _silenceCount;
 
     public StallDetectorTests()
     {
         var settings = ClientHarness.CreateSettings(ClientHarness.CreateClientOptions(), clock: _clock);
-        _detector = new StallDetector(settings, () => _readCount, ProbeAsync, _ => _isStalled = true);
+        _detector = new StallDetector(settings, () => _readCount, ProbeAsync, () => _silenceCount++, _ => _isStalled = true);
     }
 
     [Fact]
@@ -37,6 +38,16 @@ public sealed class StallDetectorTests : IDisposable
         _detector.EndWait(isWatch: false);
         RunChecks(StallDetector.ChecksPerStallTimeout);
         Assert.True(_isStalled);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void Short_silence_is_reported_unless_only_a_watch_waits(bool isWatch, int expectedCount)
+    {
+        _detector.BeginWait(isWatch);
+        RunChecks(1);
+        Assert.Equal((expectedCount, false), (_silenceCount, _isStalled));
     }
 
     [Fact]

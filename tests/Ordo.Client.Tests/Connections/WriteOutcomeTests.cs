@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Ordo.Client.Connections;
+using Ordo.Client.Requests;
 using Ordo.Client.Tests.Fakes;
 using Ordo.Protocol;
 

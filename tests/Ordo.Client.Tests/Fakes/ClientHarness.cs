@@ -21,6 +21,8 @@ internal sealed class ClientHarness : IAsyncDisposable
 
     public OrdoClient Client { get; }
 
+    public int PendingWriteCount => Client.WriteInvoker.Locked(machine => machine.PendingCount);
+
     /// <summary>The default for all timeouts. It expires only if a test advances the clock that far.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(10);
 
@@ -87,11 +89,11 @@ internal sealed class ClientHarness : IAsyncDisposable
     {
         var request = PendingRequest<long>.Rent(
             payload,
-            (response, indexInGroup) => response.Next.First + (indexInGroup ?? 0),
-            Clock.GetTimestamp() + Client.Settings.CallTimeoutInTimestampTicks,
+            (reply, indexInGroup) => ((Ordo.Protocol.V1.NextResponse)reply).First + (indexInGroup ?? 0),
+            Client.Settings.CallTimeout,
             CancellationToken.None
         );
-        Client.SessionStream.SubmitRequest(request);
+        Client.WriteInvoker.Submit(request);
         return request;
     }
 

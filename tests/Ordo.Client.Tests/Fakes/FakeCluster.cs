@@ -28,6 +28,9 @@ internal sealed class FakeCluster
     /// <summary>The leader that all members report, or 0 for none.</summary>
     public int LeaderId { get; set; } = 1;
 
+    /// <summary>A member that the others report with an older term, as if it had missed an election.</summary>
+    public int StaleMemberId { get; set; }
+
     public ConcurrentBag<FakeMember> Members { get; } = [];
 
     /// <summary>The open leases by ID. These leases never expire.</summary>

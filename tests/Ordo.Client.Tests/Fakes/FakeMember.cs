@@ -234,6 +234,7 @@ internal sealed class FakeMember : IAsyncDisposable
                     {
                         Id = (uint)member._memberId,
                         Role = member._memberId == _cluster.LeaderId ? Role.Leader : Role.Follower,
+                        Term = member._memberId == _cluster.StaleMemberId ? 6 : 7,
                         Voter = !member.IsLearner,
                         Learner = member.IsLearner,
                         Address = member.AdvertisedAddress ?? member.Address,

@@ -30,11 +30,12 @@ public sealed class ClientClockTests
         using var host = builder.Build();
         await host.StartAsync();
 
-        await Wait.UntilTrueAsync(() => harness.Clock.PendingDelays.Any(delay => delay < TimeSpan.FromSeconds(1)));
+        await Wait.UntilTrueAsync(() =>
+            harness.Clock.PendingDelays.Any(delay => delay.TotalMilliseconds is >= 125 and <= 250)
+        );
         member.UnaryCallErrorSelector = _ => null;
-        var backoff = await harness.Clock.AdvanceToNextTimerAsync();
+        harness.Clock.Advance(TimeSpan.FromMilliseconds(250));
 
-        Assert.InRange(backoff.TotalMilliseconds, 125, 250);
         await Wait.UntilTrueAsync(() => !harness.Cluster.Leases.IsEmpty);
         await host.StopAsync();
     }

@@ -27,13 +27,13 @@ public sealed class IdAllocationTests
     }
 
     [Fact]
-    public async Task Disposal_closes_sessions_and_fails_pending_calls()
+    public async Task Disposal_closes_the_session_and_fails_pending_calls()
     {
         await using var harness = await ClientHarness.StartAsync();
         var orders = harness.Client.GetSequence("orders");
         await orders.NextAsync();
         await orders.CreateAsync(new() { Start = 5 });
-        Assert.Equal(2, harness.Cluster.OpenSessionCount);
+        Assert.Equal(1, harness.Cluster.OpenSessionCount);
         var received = new TaskCompletionSource();
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
         harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();

@@ -33,7 +33,7 @@ public sealed class MemberFailureTests
         var calls = Enumerable.Range(0, 300).Select(_ => orders.NextUnmergedAsync()).ToList();
         if (behavior is NextIdRequestHandling.ApplyWithoutReply or NextIdRequestHandling.Drop)
         {
-            await Wait.UntilTrueAsync(() => harness.Client.SessionStream.PendingRequestCount == 10);
+            await Wait.UntilTrueAsync(() => harness.PendingWriteCount == 10);
             harness.Clock.Advance(ClientHarness.ShortStallTimeout + ClientHarness.TickInterval);
         }
 

@@ -18,7 +18,7 @@ public sealed class ProcessCopyTests
 
         // The copy even knows the latest nonce.
         var copy = new RequestItem(sent.Single()) { RequestNumber = 2 };
-        Assert.Equal(2, harness.Cluster.ApplyStreamRequest(harness.Client.SessionStream.SessionId, 2, copy).Next.First);
+        Assert.Equal(2, harness.Cluster.ApplyStreamRequest(harness.Client.WriteInvoker.SessionId, 2, copy).Next.First);
 
         Assert.Equal(3, await orders.NextAsync());
     }
@@ -34,7 +34,7 @@ public sealed class ProcessCopyTests
         await harness.Client.SkipBackoffsAsync(orders.CreateAsync());
         Assert.Equal(1, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
 
-        Assert.Equal(4, harness.Cluster.OpenSessionCount);
+        Assert.Equal(3, harness.Cluster.OpenSessionCount);
     }
 
     [Fact]

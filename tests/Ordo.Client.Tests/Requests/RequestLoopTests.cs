@@ -13,45 +13,26 @@ public sealed class RequestLoopTests
     private static readonly AsyncLocal<string?> CallerAsyncLocalValue = new();
 
     [Fact]
-    public async Task Crashed_loop_fails_its_callers_and_restarts_on_the_next_request()
-    {
-        var random = new ThreadSafeRandom(1);
-        await using var member = await FakeMember.StartAsync(new FakeCluster());
-        var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
-        var orders = client.GetSequence("orders");
-        Assert.Equal(1, await orders.NextAsync());
-        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
-        random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
-        var call = orders.NextAsync().AsTask();
-        var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-        Assert.IsType<InvalidTimeZoneException>(failure.InnerException);
-        random.OnNextDouble = () => { };
-        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
-        Assert.Equal(2, await orders.NextAsync());
-        await client.DisposeAsync();
-        Assert.Equal(2, member.Cluster.GetIssuedIdCount("orders"));
-    }
-
-    [Fact]
-    public async Task Response_received_before_a_loop_crash_is_delivered_once()
+    public async Task Exception_in_a_loop_loses_no_result_and_the_loop_starts_again()
     {
         var random = new ThreadSafeRandom(1);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
         member.NextIdHandlingSelector = item =>
             item.RequestNumber == 2 ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
+
+        // Both the backoff of the retry and that of the reconnection need a random number.
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
             [orders.NextAsync().AsTask(), orders.NextAsync(idempotencyKey: "k").AsTask()]
         );
         Assert.Equal(1, await calls[0]);
-        Assert.IsType<InvalidTimeZoneException>(
-            (await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[1])).InnerException
-        );
+        await Assert.ThrowsAsync<InvalidTimeZoneException>(() => client.WriteInvoker.StreamLoopTask);
+
         random.OnNextDouble = () => { };
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
-        Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
+        Assert.Equal(2, await client.SkipBackoffsAsync(calls[1]));
     }
 
     [Fact]
@@ -125,22 +106,6 @@ public sealed class RequestLoopTests
         );
         Assert.Equal(RetriedCount + 1, await orders.NextAsync());
         Assert.Equal(1, Volatile.Read(ref thrown));
-    }
-
-    [Fact]
-    public async Task Send_loop_crash_closes_the_connection_and_the_client_reconnects()
-    {
-        await using var harness = await ClientHarness.StartAsync();
-        var orders = harness.Client.GetSequence("orders");
-        Assert.Equal(1, await orders.NextAsync());
-
-        // The stream cannot carry this type of request, so the send loop throws.
-        var call = harness.Submit(new GetClusterRequest()).CallerTask.AsTask();
-        await harness.Client.WaitForReconnectBackoffAsync();
-        harness.Clock.Advance(ClientHarness.LongTimeout);
-        await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
-        Assert.True(harness.FakeMembers[0].TotalAcceptedConnectionCount > 1);
     }
 
     [Fact]

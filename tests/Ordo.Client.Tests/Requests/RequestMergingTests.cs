@@ -104,7 +104,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         _mayConnect.SetResult();
         await Wait.UntilTrueAsync(() => !_receivedItems.IsEmpty);
 
-        requests[expiredIndex].Deadline = 0;
+        requests[expiredIndex].Deadline = TimeSpan.Zero;
         _harness.Clock.Advance(ClientHarness.TickInterval);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => calls[expiredIndex]);
         Member.AbortConnections();

@@ -80,7 +80,7 @@ public sealed class SessionQuotaTests
         await calls[0];
 
         harness.Clock.Advance(timeout * 0.75);
-        Assert.Equal(2 * RequestWindow.Capacity, harness.Client.SessionStream.PendingRequestCount);
+        Assert.Equal(2 * RequestWindow.Capacity, harness.PendingWriteCount);
 
         harness.Clock.Advance(timeout / 2);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[^1]);
@@ -101,58 +101,19 @@ public sealed class SessionQuotaTests
         Assert.Equal(2, attempts);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_client_backs_off_if_its_new_session_is_evicted_too(bool isUnary)
-    {
-        await using var harness = await ClientHarness.StartAsync();
-        var attempts = 0;
-        harness.FakeMembers[0].NextIdHandlingSelector = _ =>
-        {
-            EvictTwice();
-            return NextIdRequestHandling.Apply;
-        };
-        harness.FakeMembers[0].OnUnaryCallReceived = method =>
-        {
-            if (method == "CreateSequence")
-            {
-                EvictTwice();
-            }
-        };
-        var orders = harness.Client.GetSequence("orders");
-        var maxBackoff = TimeSpan.FromMilliseconds(250);
-
-        Task call = isUnary ? orders.CreateAsync() : orders.NextAsync().AsTask();
-        await Wait.UntilTrueAsync(() =>
-            harness.Clock.PendingDelays.Any(delay => delay >= maxBackoff / 2 && delay <= maxBackoff)
-        );
-
-        Assert.Equal(2, attempts);
-        await harness.Clock.AdvanceUntilAsync(call, maxBackoff);
-
-        void EvictTwice()
-        {
-            if (++attempts <= 2)
-            {
-                harness.Cluster.EndAllSessions();
-            }
-        }
-    }
-
     [Fact]
-    public async Task An_idle_client_acknowledges_the_responses_of_both_sessions()
+    public async Task An_idle_client_acknowledges_the_responses_of_calls_and_of_the_stream()
     {
         await using var harness = await ClientHarness.StartAsync();
         await harness.Client.GetSequence("other").CreateAsync();
         await Task.WhenAll(StartCalls(harness, 5));
 
         harness.Clock.Advance(ClientHarness.TickInterval);
-        harness.Clock.Advance(IdleAcknowledger.Delay);
+        harness.Clock.Advance(WriteMachine<object>.AcknowledgmentDelay);
 
         var acknowledged = harness.Cluster.AcknowledgedNumbersBySessionId;
-        await Wait.UntilTrueAsync(() => acknowledged.Count == 2);
-        Assert.Equal((2UL, 6UL), (acknowledged[1], acknowledged[2]));
+        await Wait.UntilTrueAsync(() => !acknowledged.IsEmpty);
+        Assert.Equal(7UL, acknowledged[1]);
     }
 
     [Fact]

@@ -150,7 +150,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         using var cancellation = new CancellationTokenSource();
         var call = sequence.NextAsync(cancellation.Token).AsTask();
         await Eventually.TrueAsync("the request is sent", () =>
-            ((OrdoClient)client).SessionStream.HasRequestsInFlight()
+            ((OrdoClient)client).WriteInvoker.Locked(machine => machine.HasSessionAttemptsInFlight)
         );
         await cancellation.CancelAsync();
         return await Assert.ThrowsAsync<OrdoCanceledException<long>>(() => call);

@@ -115,6 +115,7 @@ internal static class ClusterOperations
                 Address = member.ApiAddress,
                 Version = member.SoftwareVersion,
                 FlushTime = member.FlushTime == TimeSpan.Zero ? null : member.FlushTime.ToDuration(),
+                Term = member.Term,
                 Lag = cluster.GetLag(member),
                 Problem = HealthRules.FindProblem(member) ?? "",
                 SnapshotTransfer = member.SnapshotTransfer is var (received, total)

@@ -13,11 +13,20 @@ internal static class LockOperations
     private const int MaxListedWaiters = 100;
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    public static readonly ActionOperation<AcquireLockRequest, LockGrant> Acquire = new(Permission.Write)
+    public static readonly CommandOperation<AcquireLockRequest, LockGrant> Acquire = new()
     {
-        Target = request => request.Name,
         Validate = request => ValidateLeaseId(request.LeaseId) ?? ValidateWait(request.Wait, MaxWait),
-        Run = AcquireAsync,
+        ToCommand = request => new AcquireLockCommand(
+            request.Name,
+            request.LeaseId,
+            Enqueue: request.Enqueue || request.Wait?.ToMs() > 0,
+            request.HasMaxHolders ? ToInt32(request.MaxHolders) : 1,
+            request.Value,
+            request.HoldAtLeast?.ToMs() ?? 0
+        ),
+        ToReply = (request, result) => ToGrant(request.Name, result.GetPayload<ClaimedLock>().Token),
+        FindUndo = FindUnwantedGrant,
+        SubmitAndWait = AcquireAsync,
     };
 
     public static readonly ActionOperation<GetLockGrantRequest, LockGrant> GetGrant = new(Permission.Read)
@@ -65,61 +74,61 @@ internal static class LockOperations
         ToReply = page => new() { Locks = { page.Items }, NextAfter = page.NextAfter },
     };
 
-    public static AcquireLockCommand ToAcquireCommand(AcquireLockRequest request) =>
-        new(
-            request.Name,
-            request.LeaseId,
-            request.Enqueue,
-            request.HasMaxHolders ? ToInt32(request.MaxHolders) : 1,
-            request.Value,
-            request.HoldAtLeast?.ToMs() ?? 0
-        );
-
     /// <param name="token">The fencing token, or 0 for a waiter.</param>
-    public static LockGrant ToGrant(string name, ulong token) =>
+    private static LockGrant ToGrant(string name, ulong token) =>
         token == 0 ? new() { Name = name } : new() { Name = name, Token = token };
 
     private static string? ValidateLeaseId(ulong id) =>
         id == 0 ? "The field 'leaseId' is missing or 0. Create a lease first, and send its ID." : null;
 
-    private static async Task<OperationResult<LockGrant>> AcquireAsync(AcquireLockRequest request, OperationCall call)
+    /// <summary>
+    /// Returns the command that gives up a lock which this very request has been granted. A request that has asked to
+    /// join the queue keeps its claim, and so does one whose lease already held the lock.
+    /// </summary>
+    private static WithdrawLockClaimCommand? FindUnwantedGrant(AcquireLockRequest request, CommandResult result)
     {
-        var command = ToAcquireCommand(request);
-        var waitMs = request.Wait?.ToMs() ?? 0;
-        var submitted = waitMs > 0 ? command with { Enqueue = true } : command;
+        var (token, requestPosition) = result.GetPayload<ClaimedLock>();
+        return !request.Enqueue && token == requestPosition
+            ? new WithdrawLockClaimCommand(request.Name, request.LeaseId, requestPosition)
+            : null;
+    }
 
+    private static async Task<OperationResult<LockGrant>> AcquireAsync(
+        AcquireLockRequest request,
+        Command command,
+        OperationCall call
+    )
+    {
         // Wait for the result even after the client's deadline, because the result is needed to undo the command.
-        var result = await call.SubmitAsync(submitted.WithFence(request.Fence), timeout: call.Host.RequestTimeout);
+        var result = await call.SubmitAsync(command, timeout: call.Host.RequestTimeout);
         if (result.IsError)
         {
             return result.Error;
         }
 
-        var (token, requestPosition) = result.Value.GetPayload<ClaimedLock>();
-        var isUnwantedGrant = !command.Enqueue && token == requestPosition && call.Cancellation.IsCancellationRequested;
-        if (isUnwantedGrant)
+        if (call.Cancellation.IsCancellationRequested && FindUnwantedGrant(request, result.Value) is { } undo)
         {
-            return await UndoAcquireAsync(command, requestPosition, call, LockErrors.LockHeld(request.Name));
+            return await UndoAcquireAsync(undo, call, LockErrors.LockHeld(request.Name));
         }
 
-        return token != 0 || command.Enqueue
+        var (token, requestPosition) = result.Value.GetPayload<ClaimedLock>();
+        return token != 0 || request.Enqueue
             ? ToGrant(request.Name, token)
-            : await WaitInQueueAsync(command, requestPosition, waitMs, call);
+            : await WaitInQueueAsync(request, requestPosition, call);
     }
 
     /// <summary>Waits until a queued request gets the lock, and undoes the request if the wait ends earlier.</summary>
     private static async Task<OperationResult<LockGrant>> WaitInQueueAsync(
-        AcquireLockCommand command,
+        AcquireLockRequest request,
         ulong requestPosition,
-        long waitMs,
         OperationCall call
     )
     {
-        var (name, leaseId) = (command.LockName, command.LeaseId);
+        var (name, leaseId) = (request.Name, request.LeaseId);
         var found = await call.ReadUntilAsync(
             name,
             LockWaiterChanged.GetWaitKey(name, leaseId),
-            waitMs,
+            request.Wait.ToMs(),
             state => FindClaim(state, name, leaseId, call.Caller.User),
             isFinal: claim => claim.IsGranted || claim.RequestPosition != requestPosition
         );
@@ -144,19 +153,18 @@ internal static class LockOperations
             return ToGrant(name, found.Value.Token);
         }
 
-        return await UndoAcquireAsync(command, requestPosition, call, found.Error ?? LockErrors.LockHeld(name));
+        var undo = new WithdrawLockClaimCommand(name, leaseId, requestPosition);
+        return await UndoAcquireAsync(undo, call, found.Error ?? LockErrors.LockHeld(name));
     }
 
     /// <summary>Removes the claim that a request has made, even if the lock has just been granted.</summary>
     /// <returns>The given error, or an unknown outcome if the claim may remain.</returns>
     private static async Task<OperationError> UndoAcquireAsync(
-        AcquireLockCommand command,
-        ulong requestPosition,
+        WithdrawLockClaimCommand undo,
         OperationCall call,
         OperationError error
     )
     {
-        var undo = new WithdrawLockClaimCommand(command.LockName, command.LeaseId, requestPosition);
         var cleanup = call.Host.Cleanup.SubmitUntilAppliedAsync(undo);
         call.Memory?.RemainingWork = cleanup;
         await cleanup
@@ -166,7 +174,7 @@ internal static class LockOperations
             ? error
             : new OperationError(
                 OutcomeUnknown,
-                $"The wait for the lock '{command.LockName}' has ended, but this member could not remove the lease from "
+                $"The wait for the lock '{undo.LockName}' has ended, but this member could not remove the lease from "
                     + "the queue. The lease may still get the lock. Repeat the request, or end the lease."
             );
     }

@@ -24,6 +24,17 @@ internal static class SequenceOperations
         ToReply = (request, result) => SequenceMapper.ToNextResponse(request.Name, result),
     };
 
+    /// <summary>Only a stream carries this request. It has no rpc of its own.</summary>
+    public static readonly CommandOperation<NextForKeysRequest, NextForKeysResponse> NextForKeys = new()
+    {
+        ToCommand = request => new NextIdsForKeysCommand(request.Name, request.IdempotencyKeys, !request.MustExist),
+        ToReply = (_, result) =>
+        {
+            var ids = result.GetPayload<IdsForKeys>();
+            return new NextForKeysResponse { IssuedKeys = ids.IssuedKeys, First = ids.FirstId, Step = ids.Step };
+        },
+    };
+
     public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
     {
         Validate = ValidateCreation,
@@ -138,7 +149,7 @@ internal static class SequenceOperations
         ToReply = (_, result) => ToResumeResponse(result),
     };
 
-    public static string? ValidateNext(NextRequest request) =>
+    private static string? ValidateNext(NextRequest request) =>
         request switch
         {
             { HasSeries: true, HasDate: false } =>
@@ -149,7 +160,7 @@ internal static class SequenceOperations
         };
 
     /// <remarks>A malformed date becomes the default date, which the command's validation rejects.</remarks>
-    public static Command ToNextCommand(NextRequest request)
+    private static Command ToNextCommand(NextRequest request)
     {
         var count = request.HasCount ? ToInt32(request.Count) : 1;
         var key = request.HasIdempotencyKey ? request.IdempotencyKey : null;

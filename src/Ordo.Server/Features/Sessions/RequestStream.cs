@@ -58,6 +58,8 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private int _itemsAwaitingResultCount;
     private bool _hasStoppedAcceptingRequests;
 
+    private bool HasClientLeft => call.Cancellation.IsCancellationRequested;
+
     /// <summary>Serves a stream until the client has sent its last frame and has received every reply.</summary>
     /// <remarks>
     /// When the member stops or the token expires, every item that was submitted still gets its reply. The client can
@@ -194,9 +196,9 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
                 call.Member.SecurityLog.Write(caller.Source, $"{item.RequestCase}", denial.Code, denial.Message);
             }
 
-            if ((denial ?? StreamRequest.Validate(item)) is { } rejection)
+            if (denial is not null || request.Violation is not null)
             {
-                Reject(request, rejection);
+                Reject(request, denial ?? OperationError.Invalid(request.Violation!));
             }
             else
             {
@@ -232,7 +234,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         reply.Next?.Numbers is [.., var last] numbers ? numbers.Count * last.Length : 0;
 
     /// <summary>Keeps a request for a batch. A large or traced request gets a command of its own.</summary>
-    private void Collect(ExecuteRequest frame, in StreamRequest request, ActivityContext trace)
+    private void Collect(ExecuteRequest frame, StreamRequest request, ActivityContext trace)
     {
         // The member never rejects a batch for low disk space, because it may hold requests for numbers. While space is
         // low, a message is therefore submitted alone.
@@ -275,7 +277,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         // The call's own memory covers one small item, so even a user without free memory can release a lock.
         if (wasIdle && requests[0].Bytes == StreamRequest.BytesPerItem)
         {
-            requests[0] = requests[0] with { Bytes = 0 };
+            requests[0].Bytes = 0;
         }
 
         // If a batch is invalid or needs too much memory, some of its requests may still succeed on their own.
@@ -299,7 +301,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
 
         var items = Array.ConvertAll(requests, request => new BatchItem(request.Command, GetSession(frame, request)));
         var (command, session) = items is [var only] ? only : new BatchItem(new BatchCommand(items));
-        var callback = new ReplyCallback(this, requests);
+        var callback = new ReplyCallback(this, requests, frame.HasSessionId);
         var timeout = call.Host.RequestTimeout;
         if (call.Member.TrySubmit(callback, call.Caller.Principal, command, session, timeout, trace) is { } violation)
         {
@@ -310,12 +312,12 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         return null;
     }
 
-    private static SessionRequestId? GetSession(ExecuteRequest frame, in StreamRequest request) =>
+    private static SessionRequestId? GetSession(ExecuteRequest frame, StreamRequest request) =>
         frame.HasSessionId
             ? new SessionRequestId(frame.SessionId, request.Number, frame.LowestPending, request.Nonce)
             : null;
 
-    private void Reject(in StreamRequest request, OperationError error)
+    private void Reject(StreamRequest request, OperationError error)
     {
         if (TryAccept(count: 1, out _))
         {
@@ -341,10 +343,11 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
     }
 
-    private void EnqueueRejection(in StreamRequest request, OperationError error)
+    private void EnqueueRejection(StreamRequest request, OperationError error)
     {
-        call.Memory?.Reservation.Add(StreamRequest.BytesPerItem);
-        EnqueueReplies([request with { Bytes = StreamRequest.BytesPerItem }], [request.ToReply(error)]);
+        request.Bytes = StreamRequest.BytesPerItem;
+        call.Memory?.Reservation.Add(request.Bytes);
+        EnqueueReplies([request], [request.ToReply(error)]);
     }
 
     /// <summary>
@@ -388,6 +391,18 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         {
             _sendSignal.Release(newFrameCount);
         }
+    }
+
+    /// <summary>
+    /// Takes back the results that nobody will receive, such as the grant of a lock. The requests keep their memory
+    /// until that is done.
+    /// </summary>
+    private async Task UndoAsync(StreamRequest[] requests, ResponseItem[] replies, CommandResult result)
+    {
+        var undoCommands = requests.Select((request, index) => request.FindUndo(result.ForRequest(index)));
+        await Task.WhenAll(undoCommands.OfType<Command>().Select(call.Host.Cleanup.SubmitUntilAppliedAsync))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        EnqueueReplies(requests, replies);
     }
 
     private async Task SendRepliesAsync(CancellationToken cancellation)
@@ -452,7 +467,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             Message.Items.Count == MaxItemsPerReplyFrame || FormattedChars > MaxFormattedCharsPerReplyFrame;
     }
 
-    private sealed class ReplyCallback(RequestStream owner, StreamRequest[] requests) : ICommandCallback
+    private sealed class ReplyCallback(RequestStream owner, StreamRequest[] requests, bool hasSession) : ICommandCallback
     {
         public void OnCompleted(in CommandResult result, ulong position)
         {
@@ -462,7 +477,16 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
                 replies[i] = requests[i].ToReply(result.ForRequest(i));
             }
 
-            owner.EnqueueReplies(requests, replies);
+            // A session stores each result for the client's retry at another member, so its results must stand. After
+            // undoing a grant, that retry would return the token of a lock which another client may hold by then.
+            if (!hasSession && owner.HasClientLeft)
+            {
+                _ = owner.UndoAsync(requests, replies, result);
+            }
+            else
+            {
+                owner.EnqueueReplies(requests, replies);
+            }
         }
 
         public void OnFailed(in Failure failure)

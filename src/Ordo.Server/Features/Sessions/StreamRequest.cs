@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
@@ -6,8 +7,11 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Features;
 
 /// <summary>One request of a <see cref="RequestStream"/>, translated into a command.</summary>
-/// <param name="Bytes">How much memory the request holds until its reply has been sent.</param>
-internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command Command, long Bytes)
+/// <remarks>
+/// The operation that serves the unary call also validates this request, and creates its command and its reply. The
+/// stream differs only in how it submits the command, because several requests can share a log entry.
+/// </remarks>
+internal abstract class StreamRequest(RequestItem item, Command command)
 {
     /// <summary>The memory of a command with a name and a key, or of a reply with an error message.</summary>
     public const int BytesPerItem = 1024;
@@ -15,56 +19,69 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
     /// <summary>The memory of the longest formatted number, as a string and on the wire.</summary>
     private const int BytesPerNumber = 400;
 
-    public static StreamRequest From(RequestItem item)
-    {
-        var command = ToCommand(item);
-        return new StreamRequest(item.RequestNumber, item.Nonce, command, EstimateBytes(item, command));
-    }
+    public ulong Number { get; } = item.RequestNumber;
 
-    /// <summary>Checks the fields of an item that its command does not contain.</summary>
-    public static OperationError? Validate(RequestItem item)
-    {
-        var violation = item switch
+    public ulong Nonce { get; } = item.Nonce;
+
+    public Command Command => command;
+
+    /// <summary>How much memory the request holds until its reply has been sent.</summary>
+    public long Bytes { get; set; } = EstimateBytes(item, command);
+
+    /// <summary>Why the request is invalid, or null. The command checks its own fields when it is submitted.</summary>
+    public string? Violation { get; private init; }
+
+    public static StreamRequest From(RequestItem item) =>
+        item switch
+        {
+            { Next: { } next } => Create(item, next, next.Fence, SequenceOperations.Next, static reply =>
+                new() { Next = reply }
+            ),
+            { NextForKeys: { } keyed } => Create(item, keyed, fence: null, SequenceOperations.NextForKeys, static reply =>
+                new() { NextForKeys = reply }
+            ),
+            { Publish: { } publish } => Create(item, publish, publish.Fence, MessageOperations.Publish, static reply =>
+                new() { Publish = reply }
+            ),
+            { AcquireLock: { } acquire } => Create(item, acquire, acquire.Fence, LockOperations.Acquire, static reply =>
+                new() { AcquireLock = reply }
+            ),
+            _ => Create(item, item.ReleaseLock, item.ReleaseLock.Fence, LockOperations.Release, static reply =>
+                new() { ReleaseLock = reply }
+            ),
+        };
+
+    public abstract ResponseItem ToReply(in CommandResult result);
+
+    public ResponseItem ToReply(OperationError error) => new() { RequestNumber = Number, Problem = error.ToProblem() };
+
+    /// <inheritdoc cref="CommandOperation{TRequest, TReply}.FindUndo"/>
+    public abstract Command? FindUndo(in CommandResult result);
+
+    private static TypedRequest<TRequest, TReply> Create<TRequest, TReply>(
+        RequestItem item,
+        TRequest request,
+        Fence? fence,
+        CommandOperation<TRequest, TReply> operation,
+        Func<TReply, ResponseItem> toItem
+    )
+        where TRequest : class, new()
+        where TReply : class, new() =>
+        new(item, operation.ToCommand(request).WithFence(fence), request, operation, toItem)
+        {
+            Violation = ValidateItem(item) ?? operation.Validate?.Invoke(request),
+        };
+
+    /// <summary>Rejects the fields that only a unary call may have.</summary>
+    private static string? ValidateItem(RequestItem item) =>
+        item switch
         {
             { Next.Session: not null } or { Publish.Session: not null } or { ReleaseLock.Session: not null } =>
                 "An item cannot have a session of its own. Set the session_id of the ExecuteRequest instead.",
             { AcquireLock.Wait: not null } =>
                 "An item cannot wait for a lock. Set enqueue, and then call GetLockGrant.",
-            { Next: { } next } => SequenceOperations.ValidateNext(next),
             _ => null,
         };
-        return violation is null ? null : OperationError.Invalid(violation);
-    }
-
-    public ResponseItem ToReply(in CommandResult result)
-    {
-        if (result.Status != CommandStatus.Ok)
-        {
-            return ToReply(CommandErrors.FromResult(result, Command));
-        }
-
-        var name = Command.TargetName;
-        ResponseItem reply = result.Payload switch
-        {
-            IssuedIds => new() { Next = SequenceMapper.ToNextResponse(name, result) },
-            IdsForKeys ids => new()
-            {
-                NextForKeys = new()
-                {
-                    IssuedKeys = ids.IssuedKeys,
-                    First = ids.FirstId,
-                    Step = ids.Step,
-                },
-            },
-            PublishedOffsets => new() { Publish = MessageOperations.ToPublished(name, result) },
-            ClaimedLock claim => new() { AcquireLock = LockOperations.ToGrant(name, claim.Token) },
-            _ => new() { ReleaseLock = new() },
-        };
-        reply.RequestNumber = Number;
-        return reply;
-    }
-
-    public ResponseItem ToReply(OperationError error) => new() { RequestNumber = Number, Problem = error.ToProblem() };
 
     private static long EstimateBytes(RequestItem item, Command command) =>
         item switch
@@ -79,17 +96,33 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
             _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
         };
 
-    private static Command ToCommand(RequestItem item) =>
-        item switch
+    private sealed class TypedRequest<TRequest, TReply>(
+        RequestItem item,
+        Command command,
+        TRequest request,
+        CommandOperation<TRequest, TReply> operation,
+        Func<TReply, ResponseItem> toItem
+    ) : StreamRequest(item, command)
+        where TRequest : class, new()
+        where TReply : class, new()
+    {
+        public override ResponseItem ToReply(in CommandResult result)
         {
-            { Next: { } next } => SequenceOperations.ToNextCommand(next).WithFence(next.Fence),
-            { NextForKeys: { } keyed } => new NextIdsForKeysCommand(
-                keyed.Name,
-                keyed.IdempotencyKeys,
-                !keyed.MustExist
-            ),
-            { Publish: { } publish } => MessageOperations.Publish.ToCommand(publish).WithFence(publish.Fence),
-            { AcquireLock: { } acquire } => LockOperations.ToAcquireCommand(acquire).WithFence(acquire.Fence),
-            _ => LockOperations.Release.ToCommand(item.ReleaseLock).WithFence(item.ReleaseLock.Fence),
-        };
+            var reply =
+                result.Status == CommandStatus.Ok
+                    ? operation.ToReply(request, result)
+                    : CommandErrors.FromResult(result, Command);
+            if (reply.IsError)
+            {
+                return ToReply(reply.Error);
+            }
+
+            var response = toItem(reply.Value);
+            response.RequestNumber = Number;
+            return response;
+        }
+
+        public override Command? FindUndo(in CommandResult result) =>
+            result.Status == CommandStatus.Ok ? operation.FindUndo(request, result) : null;
+    }
 }

@@ -64,7 +64,7 @@ internal static class MessageOperations
         return bytes;
     }
 
-    public static PublishResponse ToPublished(string name, in CommandResult result)
+    private static PublishResponse ToPublished(string name, in CommandResult result)
     {
         var offsets = result.GetPayload<PublishedOffsets>();
         var response = new PublishResponse

@@ -108,7 +108,7 @@ internal sealed partial class EmbeddedMember(
         Transport.BeginShutdown("The member in this process is stopping or has stopped.");
         if (_client is { } client)
         {
-            await client.CloseSessionsAsync();
+            await client.CloseSessionAsync();
         }
 
         Transport.EndStreams();
@@ -129,7 +129,7 @@ internal sealed partial class EmbeddedMember(
         if (_client is not null)
         {
             await _client
-                .SessionStream.ReceiveLoopTask.WaitAsync(Options.Timeout, Options.Clock, cancellationToken)
+                .WriteInvoker.StreamLoopTask.WaitAsync(Options.Timeout, Options.Clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

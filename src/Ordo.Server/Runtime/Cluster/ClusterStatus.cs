@@ -93,6 +93,7 @@ internal sealed record ClusterStatus(
         {
             return member with
             {
+                Term = info.Term.Value,
                 AppliedIndex = info.AppliedIndex.Value,
                 EstimatedAppliedIndex = info.AppliedIndex.Value,
                 FlushTime = info.FlushTime,
@@ -114,6 +115,7 @@ internal sealed record ClusterStatus(
         var progressSinceStatus = isReachable ? info.AppliedIndex.Value - info.AppliedIndexAtPeerStatus[id].Value : 0;
         return member with
         {
+            Term = status.Term.Value,
             AppliedIndex = status.AppliedIndex.Value,
             EstimatedAppliedIndex = status.AppliedIndex.Value + progressSinceStatus,
             FlushTime = status.FlushTime,
@@ -205,6 +207,9 @@ internal sealed record ClusterMemberInfo(
 {
     /// <summary>Whether the member is a voter, or becomes one once it has joined and caught up.</summary>
     public bool ShouldBeVoter { get; init; }
+
+    /// <summary>The latest term that the member has reported, or 0 if that is unknown.</summary>
+    public long Term { get; init; }
 
     /// <summary>Why the member is not allowed to join or to vote, or null.</summary>
     public string? Refusal { get; init; }

@@ -5,9 +5,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Makes unary calls, and retries them on any member until their deadline.</summary>
-/// <remarks>Writes, long polls and the starts of response streams all use <see cref="RetryAsync"/>.</remarks>
-internal sealed class UnaryCallInvoker(
+/// <summary>Makes reads, and retries them on any member until their deadline.</summary>
+/// <remarks>Long polls and the starts of response streams also use <see cref="RetryAsync"/>.</remarks>
+internal sealed class ReadInvoker(
     MemberConnectionManager connections,
     ClientSettings settings,
     CancellationToken closingToken
@@ -15,12 +15,6 @@ internal sealed class UnaryCallInvoker(
 {
     public static readonly UnaryRpc<GetClusterRequest, Cluster> GetClusterRpc = static (member, request, options) =>
         member.Cluster.GetClusterAsync(request, options);
-
-    public static readonly UnaryRpc<CreateSessionRequest, CreateSessionResponse> CreateSessionRpc = static (
-        member,
-        request,
-        options
-    ) => member.Sessions.CreateSessionAsync(request, options);
 
     public TimeSpan DeadlineForNewCall => settings.ElapsedSinceCreation + settings.CallTimeout;
 
@@ -35,7 +29,8 @@ internal sealed class UnaryCallInvoker(
     )
     {
         ThrowIfClosed();
-        return await InvokeAsync(method, request, DeadlineForNewCall, CallKind.Read, cancellationToken)
+        var policy = new ReadPolicy(DeadlineForNewCall, settings.StallTimeout) { IsLocalRead = IsLocalRead(request) };
+        return await RetryAsync((member, token) => member.SendAsync(method, request, token), policy, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -45,7 +40,7 @@ internal sealed class UnaryCallInvoker(
     public async Task<Cluster> GetClusterFailFastAsync(CancellationToken cancellationToken)
     {
         ThrowIfClosed();
-        var policy = new CallPolicy(DeadlineForNewCall, settings.StallTimeout) { FailsFast = true, IsLocalRead = true };
+        var policy = new ReadPolicy(DeadlineForNewCall, settings.StallTimeout) { FailsFast = true, IsLocalRead = true };
         return await RetryAsync(
                 (member, token) => member.SendAsync(GetClusterRpc, new GetClusterRequest(), token),
                 policy,
@@ -102,22 +97,6 @@ internal sealed class UnaryCallInvoker(
         } while (after.Length > 0);
     }
 
-    /// <summary>Makes a unary call. <see cref="CallPolicy"/> describes the parameters.</summary>
-    /// <inheritdoc cref="RetryAsync" path="/exception"/>
-    public Task<TReply> InvokeAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        TimeSpan deadline,
-        CallKind kind,
-        CancellationToken cancellationToken
-    )
-    {
-        // A write that cannot be resent to another member waits for as long as its member is alive.
-        var attemptTimeout = kind == CallKind.UnrepeatableWrite ? settings.CallTimeout : settings.StallTimeout;
-        var policy = new CallPolicy(deadline, attemptTimeout) { Kind = kind, IsLocalRead = IsLocalRead(request) };
-        return RetryAsync((member, token) => member.SendAsync(method, request, token), policy, cancellationToken);
-    }
-
     /// <summary>Makes a read whose reply the member may delay. A retry waits only for the rest of the time.</summary>
     /// <param name="createRequest">Creates the request, given how long the member may wait.</param>
     public Task<TReply> InvokePollAsync<TRequest, TReply>(
@@ -128,7 +107,7 @@ internal sealed class UnaryCallInvoker(
     )
     {
         var waitUntil = settings.ElapsedSinceCreation + wait;
-        var policy = new CallPolicy(DeadlineForNewCall + wait, settings.StallTimeout + wait)
+        var policy = new ReadPolicy(DeadlineForNewCall + wait, settings.StallTimeout + wait)
         {
             IsWatch = wait > TimeSpan.Zero,
         };
@@ -139,12 +118,11 @@ internal sealed class UnaryCallInvoker(
     }
 
     /// <summary>Repeats an attempt until it succeeds or is rejected, or until the policy ends the call.</summary>
-    /// <exception cref="OrdoUnavailableException">The request had no effect, and a retry may succeed.</exception>
-    /// <exception cref="OrdoRejectedException">The request was rejected and had no effect.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The write may have taken effect.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
     public async Task<TReply> RetryAsync<TReply>(
         CallAttempt<TReply> attempt,
-        CallPolicy policy,
+        ReadPolicy policy,
         CancellationToken cancellationToken
     )
     {
@@ -154,25 +132,14 @@ internal sealed class UnaryCallInvoker(
         }
 
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
-        var history = new FailedAttempts(policy.Kind);
         try
         {
-            return await RunAttemptsAsync(attempt, policy, history, linkedSource.Token).ConfigureAwait(false);
-        }
-        catch (OrdoException failure) when (history.Outcome.MayHaveTakenEffect)
-        {
-            throw history.Outcome.ToException(failure);
+            return await RunAttemptsAsync(attempt, policy, linkedSource.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (canceled.InnerException is MemberCallException abandonedAttempt)
-            {
-                history.Add(abandonedAttempt);
-            }
-
-            var closed = new OrdoUnavailableException("The client was closed before the call completed.", canceled);
-            throw history.Outcome.ToException(closed);
+            throw new OrdoUnavailableException("The client was closed before the call completed.", canceled);
         }
     }
 
@@ -253,11 +220,14 @@ internal sealed class UnaryCallInvoker(
 
     private async Task<TReply> RunAttemptsAsync<TReply>(
         CallAttempt<TReply> attempt,
-        CallPolicy policy,
-        FailedAttempts history,
+        ReadPolicy policy,
         CancellationToken cancellationToken
     )
     {
+        string? memberError = null;
+        var retryCount = 0;
+        var wasSent = false;
+        var hasRetriedWithNewToken = false;
         while (true)
         {
             MemberConnection? connection;
@@ -267,12 +237,12 @@ internal sealed class UnaryCallInvoker(
                     .ConfigureAwait(false);
             }
             catch (OrdoUnavailableException failure)
-                when (history.LastMemberError is { } memberError && connections.PermanentError is null)
+                when (memberError is not null && connections.PermanentError is null)
             {
                 // A member's error, such as a lost quorum, is more useful than the connection error that followed.
                 throw CreateTimeoutException(memberError, failure);
             }
-            catch (OrdoRejectedException rejection) when (TryUseNewToken(rejection.ErrorCode, history))
+            catch (OrdoRejectedException rejection) when (TryUseNewToken(rejection.ErrorCode))
             {
                 continue;
             }
@@ -290,63 +260,61 @@ internal sealed class UnaryCallInvoker(
             // An infinite timeout is negative, so the deadline does not shorten it.
             var remaining = GetRemainingTime(policy.Deadline);
             var attemptTimeout = remaining < policy.AttemptTimeout ? remaining : policy.AttemptTimeout;
-            OrdoClientTelemetry.RecordRetries(history.WasSent ? 1 : 0);
+            OrdoClientTelemetry.RecordRetries(wasSent ? 1 : 0);
             try
             {
+                var waitKind = policy.IsWatch ? WaitKind.Watch : WaitKind.Repeatable;
                 var reply = await connection
-                    .Channel.RunAsync(attempt, attemptTimeout, policy.IsWatch, cancellationToken)
+                    .Channel.RunAsync(attempt, attemptTimeout, waitKind, cancellationToken)
                     .ConfigureAwait(false);
                 ReportSuccessUnlessLocalRead(connection, policy);
                 return reply;
             }
-            catch (MemberCallException failure)
+            catch (MemberCallException failure) when (failure.ToRejectionOrNull() is { } rejection)
             {
-                history.Add(failure);
-                if (FindRejection(failure, policy.Kind) is { } rejection)
+                ReportSuccessUnlessLocalRead(connection, policy);
+                if (!TryUseNewToken(failure.ErrorCode))
                 {
-                    ReportSuccessUnlessLocalRead(connection, policy);
-                    if (TryUseNewToken(failure.ErrorCode, history))
-                    {
-                        continue;
-                    }
-
                     throw rejection;
                 }
+            }
+            catch (MemberCallException failure) when (failure.Problem is not null)
+            {
+                (wasSent, memberError) = (true, failure.Message);
+                connections.ReportUnavailableRead(connection);
+                await DelayBeforeRetryAsync(failure, retryCount++, policy.Deadline, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (MemberCallException failure)
+            {
+                wasSent |= failure.WasRequestSent;
+                memberError ??= failure is { IsTimeout: true, WasRequestSent: true }
+                    ? MemberCallException.TimeoutAdvice
+                    : null;
 
-                // The attempt of an unrepeatable write always lasts until the deadline, which does not excuse a stall.
-                var isUnrepeatable = policy.Kind == CallKind.UnrepeatableWrite;
-                var isCallerDeadline = isUnrepeatable ? remaining < settings.StallTimeout : attemptTimeout == remaining;
-                ReportCallFailure(connection, failure, isCallerDeadline);
-                if (isUnrepeatable && history.Outcome.MayHaveTakenEffect)
+                // If the caller's own deadline has expired, the member may be healthy and merely had too little time.
+                // The retry needs no delay of its own, because the connection manager backs off.
+                if (!failure.WasInterrupted && !(failure.IsTimeout && attemptTimeout == remaining))
                 {
-                    throw new OrdoOutcomeUnknownException(failure.Message, failure);
-                }
-
-                // After a failure of the transport, the connection manager applies its own backoff.
-                if (failure.Problem is not null)
-                {
-                    await DelayBeforeRetryAsync(failure, history.RetryCount++, policy.Deadline, cancellationToken)
-                        .ConfigureAwait(false);
+                    connections.Disconnect(connection, failure.Message);
                 }
             }
         }
+
+        // Allows one more attempt if the token may have been replaced since the call began.
+        bool TryUseNewToken(OrdoErrorCode? code)
+        {
+            var mayRetry = settings.MayNeedNewToken(code) && !hasRetriedWithNewToken;
+            hasRetriedWithNewToken |= mayRetry;
+            return mayRetry;
+        }
     }
-
-    /// <summary>Returns the error if resending the same request is pointless, and otherwise null.</summary>
-    private static OrdoException? FindRejection(MemberCallException failure, CallKind kind) =>
-        kind == CallKind.SessionWrite && failure.ErrorCode is { } code && code.RequiresNewSession()
-            ? new OrdoRejectedException(code, SessionWriteInvoker.SessionLostMessage, failure)
-            : failure.ToRejectionOrNull();
-
-    /// <summary>Allows one more attempt if the token may have been replaced since the call began.</summary>
-    private bool TryUseNewToken(OrdoErrorCode? code, FailedAttempts history) =>
-        settings.MayNeedNewToken(code) && ++history.RejectedTokenCount == 1;
 
     private OrdoUnavailableException CreateTimeoutException(string lastError, Exception? cause) =>
         new($"No member completed the call {WithinTimeoutPhrase}. Last error: {lastError}", cause);
 
     /// <exception cref="OrdoUnavailableException">The retry policy allows no further attempt.</exception>
-    public Task DelayBeforeRetryAsync(
+    private Task DelayBeforeRetryAsync(
         Exception failure,
         int retryCount,
         TimeSpan deadline,
@@ -421,29 +389,11 @@ internal sealed class UnaryCallInvoker(
                 or ListLocksRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
                 or GetQuotasRequest { ReadLevel: Protocol.V1.ReadLevel.Local };
 
-    private void ReportSuccessUnlessLocalRead(MemberConnection connection, CallPolicy policy)
+    private void ReportSuccessUnlessLocalRead(MemberConnection connection, ReadPolicy policy)
     {
         if (!policy.IsLocalRead)
         {
-            connections.ReportCallSuccess(connection);
-        }
-    }
-
-    /// <summary>
-    /// Reports a failed attempt to the connection manager. A transport failure closes the connection. Error replies
-    /// close it only after several in a row.
-    /// </summary>
-    private void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
-    {
-        if (failure.Problem is not null)
-        {
-            connections.ReportUnavailableResponse(connection);
-        }
-        else if (!isCallerDeadline || failure.StatusCode != StatusCode.DeadlineExceeded)
-        {
-            // Disconnect after any transport failure, except when the caller's own deadline expired. In that case, the
-            // member may be healthy and merely had too little time.
-            connections.Disconnect(connection, failure.Message);
+            connections.ReportReadSuccess(connection);
         }
     }
 
@@ -452,32 +402,4 @@ internal sealed class UnaryCallInvoker(
     /// </summary>
     public Task DelayBeforeRetryAsync(int retryCount, CancellationToken cancellationToken) =>
         Task.Delay(settings.RetryPolicy.GetDelay(retryCount), settings.Clock, cancellationToken);
-
-    /// <summary>What the failed attempts of one call have shown.</summary>
-    private sealed class FailedAttempts(CallKind kind)
-    {
-        public WriteOutcome Outcome { get; private set; }
-        public bool WasSent { get; private set; }
-        public string? LastMemberError { get; private set; }
-        public int RetryCount { get; set; }
-        public int RejectedTokenCount { get; set; }
-
-        public void Add(MemberCallException failure)
-        {
-            WasSent |= failure.WasRequestSent;
-            if (kind != CallKind.Read)
-            {
-                Outcome = Outcome.AfterSending().AfterFailedCall(failure, hasSession: kind == CallKind.SessionWrite);
-            }
-
-            if (failure.Problem is not null)
-            {
-                LastMemberError = failure.Message;
-            }
-            else if (failure is { StatusCode: StatusCode.DeadlineExceeded, WasRequestSent: true })
-            {
-                LastMemberError ??= "The call timed out at a reachable member. Check that the cluster has a quorum.";
-            }
-        }
-    }
 }

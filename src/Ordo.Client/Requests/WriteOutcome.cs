@@ -1,6 +1,7 @@
+using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
-namespace Ordo.Client.Connections;
+namespace Ordo.Client.Requests;
 
 /// <summary>Decides whether a write that has not succeeded may have taken effect. It is a pure state machine.</summary>
 /// <remarks>

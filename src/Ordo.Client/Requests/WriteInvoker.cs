@@ -1,0 +1,285 @@
+using Google.Protobuf;
+using Ordo.Client.Connections;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>Carries out all writes of a client, by running a <see cref="WriteMachine{TConnection}"/> over gRPC.</summary>
+/// <remarks>
+/// The machine makes every decision, and this class only sends, receives and keeps time. Three loops run while the
+/// machine has work for them. One sends the unary calls, one opens streams and receives their replies, and one sends
+/// frames. One lock protects the machine. Callers are resumed and connections are closed outside that lock.
+/// </remarks>
+internal sealed partial class WriteInvoker
+{
+    private readonly Lock _lock = new();
+    private readonly WriteMachine<MemberConnection> _machine;
+    private readonly MemberConnectionManager _connections;
+    private readonly ClientSettings _settings;
+    private readonly CancellationToken _closing;
+    private readonly ITimer _timer;
+    private readonly ConnectedLoop _callLoop;
+    private readonly ConnectedLoop _streamLoop;
+    private WriteEffects<MemberConnection>? _spareEffects;
+    private bool _isTicking;
+
+    public WriteInvoker(MemberConnectionManager connections, ClientSettings settings, CancellationToken closingToken)
+    {
+        _connections = connections;
+        _settings = settings;
+        _closing = closingToken;
+        _timer = DetachedExecutionContext.CreateTimer(settings.Clock, OnTimer);
+        _callLoop = new(static machine => machine.HasCallToSend, StartCall);
+        _streamLoop = new(static machine => machine.NeedsStream, UseStreamAsync);
+        _machine = new(
+            new WriteSettings(settings.StallTimeout, settings.RetryPolicy, UniqueNumber.Create)
+            {
+                UseSessions = settings.UseSessions,
+                CanFailOver = connections.SupportsFailover,
+                CanTokenChange = settings.Token is { CanChange: true },
+            }
+        );
+    }
+
+    /// <summary>The ID of the session, or 0 if none is open.</summary>
+    public ulong SessionId => Locked(static machine => machine.SessionId);
+
+    private TimeSpan Now => _settings.ElapsedSinceCreation;
+
+    /// <summary>Makes a write as a unary call. Its <see cref="WriteKind"/> decides when it is sent again.</summary>
+    /// <param name="timeout">The default is the client's call timeout.</param>
+    /// <exception cref="OrdoRejectedException">The write was rejected and changed nothing.</exception>
+    /// <exception cref="OrdoUnavailableException">The write had no effect, and a retry may succeed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The write may have taken effect.</exception>
+    public Task<TReply> InvokeAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest payload,
+        CancellationToken cancellationToken,
+        TimeSpan? timeout = null
+    )
+        where TRequest : IMessage
+        where TReply : IMessage
+    {
+        var request = PendingRequest<TReply>.Rent(
+            payload,
+            static (reply, _) => (TReply)reply,
+            timeout ?? _settings.CallTimeout,
+            cancellationToken
+        );
+        request.UnaryCall = Bind(method, payload);
+        Submit(request);
+        return request.CallerTask.AsTask();
+    }
+
+    /// <summary>Starts a write. Any failure is reported through the request's task.</summary>
+    public void Submit<TResult>(PendingRequest<TResult> request)
+    {
+        Exception? error = _connections.SwitchedOffError;
+        if (request.CancellationToken.IsCancellationRequested)
+        {
+            error = new OperationCanceledException(
+                "The call was canceled before its request was sent. Nothing was changed in the cluster.",
+                request.CancellationToken
+            );
+        }
+
+        var now = Now;
+        bool mustStartSending;
+        bool hasSingleCaller;
+        lock (_lock)
+        {
+            error ??= _machine.Submit(request, now);
+            mustStartSending = StartLoops();
+            hasSingleCaller = _machine.HasSingleCaller;
+        }
+
+        if (mustStartSending)
+        {
+            StartSendLoop(runInline: hasSingleCaller);
+        }
+
+        if (error is null)
+        {
+            request.RegisterCancellation(this);
+        }
+        else
+        {
+            request.Complete(error);
+        }
+    }
+
+    /// <summary>Tells the machine that a caller has stopped waiting. Returns the caller's exception, or null.</summary>
+    public Exception? Cancel(PendingRequest request)
+    {
+        Exception? error = null;
+        Step(machine => error = machine.Cancel(request, Now));
+        return error;
+    }
+
+    /// <summary>Fails the pending writes, and accepts no new ones. The closing token must be canceled.</summary>
+    public void Close()
+    {
+        Step(static machine => machine.Close());
+        _timer.Dispose();
+    }
+
+    /// <summary>Runs a function under the lock.</summary>
+    public T Locked<T>(Func<WriteMachine<MemberConnection>, T> query)
+    {
+        lock (_lock)
+        {
+            return query(_machine);
+        }
+    }
+
+    private void Step(Action<WriteMachine<MemberConnection>> input)
+    {
+        WriteEffects<MemberConnection> effects;
+        lock (_lock)
+        {
+            input(_machine);
+            effects = TakeEffects();
+        }
+
+        CarryOut(effects);
+    }
+
+    private WriteEffects<MemberConnection> TakeEffects() =>
+        _machine.TakeEffects(Interlocked.Exchange(ref _spareEffects, null) ?? new());
+
+    private void CarryOut(WriteEffects<MemberConnection> effects)
+    {
+        try
+        {
+            // Close failed connections before any loop starts, so that no retry is sent over one of them.
+            UpdateConnections(effects);
+            bool mustStartSending;
+            lock (_lock)
+            {
+                mustStartSending = StartLoops();
+            }
+
+            if (mustStartSending)
+            {
+                StartSendLoop(runInline: false);
+            }
+        }
+        finally
+        {
+            // The machine has forgotten these writes. They must end even if the application's logger has thrown.
+            foreach (var (request, failure) in effects.EndedWrites)
+            {
+                request.Complete(failure);
+            }
+        }
+
+        effects.Clear();
+        _spareEffects = effects;
+    }
+
+    private void UpdateConnections(WriteEffects<MemberConnection> effects)
+    {
+        foreach (var (connection, reason) in effects.FailedConnections)
+        {
+            _connections.Disconnect(connection, reason);
+        }
+
+        foreach (var connection in effects.SilentConnections)
+        {
+            _connections.AskAboutSilentMember(connection);
+        }
+
+        if (effects.WorkingConnection is { } working)
+        {
+            _connections.ReportWriteSuccess(working);
+        }
+
+        if (effects.Acknowledgment is { } acknowledgment)
+        {
+            _ = _connections.TryCallAsync(
+                static (member, request, options) => member.Sessions.AcknowledgeResponsesAsync(request, options),
+                acknowledgment,
+                _settings.CallTimeout,
+                _closing
+            );
+        }
+    }
+
+    /// <summary>Starts the timer and the loops for which the machine has work. The caller must hold the lock.</summary>
+    /// <returns>True if the caller must start the send loop after it has released the lock.</returns>
+    private bool StartLoops()
+    {
+        if (!_isTicking && _machine.IsBusy)
+        {
+            _isTicking = true;
+            _timer.Change(WriteMachine<MemberConnection>.TickInterval, WriteMachine<MemberConnection>.TickInterval);
+        }
+
+        StartIfNeeded(_callLoop);
+        StartIfNeeded(_streamLoop);
+        var mustStartSending = !_isSendLoopRunning && _machine.HasFrameToSend;
+        _isSendLoopRunning |= mustStartSending;
+        return mustStartSending;
+    }
+
+    private void OnTimer() =>
+        Step(machine =>
+        {
+            var now = Now;
+            machine.Tick(now, _connections.LastFailureMessage);
+            if (!machine.IsBusy && !_closing.IsCancellationRequested)
+            {
+                _isTicking = false;
+                _timer.Change(machine.AcknowledgeAt - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            }
+        });
+
+    private void StartIfNeeded(ConnectedLoop loop)
+    {
+        if (!loop.IsRunning && loop.HasWork(_machine))
+        {
+            loop.IsRunning = true;
+            loop.Task = StartAsync(loop);
+        }
+    }
+
+    private Task StartAsync(ConnectedLoop loop) => DetachedExecutionContext.RunAsync(() => RunAsync(loop));
+
+    private async Task RunAsync(ConnectedLoop loop)
+    {
+        try
+        {
+            while (Locked(machine => loop.IsRunning = loop.HasWork(machine)) && !_closing.IsCancellationRequested)
+            {
+                if (await _connections.TryGetOrCreateConnectionAsync().ConfigureAwait(false) is { } connection)
+                {
+                    await loop.UseConnection(connection).ConfigureAwait(false);
+                }
+                else if (_connections.PermanentError is { } permanentError)
+                {
+                    Step(machine => machine.OnNoUsableMember(permanentError, isPermanent: true));
+                }
+                else if (_connections.CertificateTrustError is { } trustError)
+                {
+                    Step(machine => machine.OnNoUsableMember(trustError, isPermanent: false));
+                }
+            }
+        }
+        catch
+        {
+            // The next tick starts the loop again.
+            Locked(_ => loop.IsRunning = false);
+            throw;
+        }
+    }
+
+    /// <summary>A loop that connects to a member and uses that connection, for as long as it has work.</summary>
+    private sealed record ConnectedLoop(
+        Func<WriteMachine<MemberConnection>, bool> HasWork,
+        Func<MemberConnection, Task> UseConnection
+    )
+    {
+        public bool IsRunning { get; set; }
+
+        public Task Task { get; set; } = Task.CompletedTask;
+    }
+}

@@ -1,0 +1,292 @@
+using Google.Protobuf;
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Requests;
+
+// Decides what follows the end of an attempt, which is a result, an error for the caller, or a retry.
+internal sealed partial class WriteMachine<TConnection>
+{
+    /// <summary>
+    /// The merged requests that got no result from the current frame of replies, for example because their idempotency
+    /// key was already used. Each is sent again on its own.
+    /// </summary>
+    private readonly Stack<PendingRequest> _unservedRequests = new();
+    private int _answeredCountInLastFrame;
+    private bool _hasStreamReplied;
+
+    /// <summary>Handles a frame of replies. Returns false if the driver must now close the stream.</summary>
+    /// <param name="hasClientMoved">Whether new calls use another connection than the stream does.</param>
+    public bool OnReplyFrame(ExecuteResponse frame, bool hasClientMoved, TimeSpan now)
+    {
+        _now = now;
+        _streamSilentSince = now;
+        _hasStreamReplied = true;
+        _unansweredItemCount -= frame.Items.Count;
+        var pendingCount = PendingCount;
+        var evidence = MemberEvidence.None;
+        foreach (var item in frame.Items)
+        {
+            evidence |= GetEvidence(item.Problem?.GetErrorCode());
+            if (_window.FindGroup(item.RequestNumber) is not { } group)
+            {
+                continue;
+            }
+
+            var result = item.Problem is null ? RequestMerger.GetResult(item) : null;
+            for (var number = group.FirstNumber; number <= group.LastNumber; number++)
+            {
+                if (_window.Find(number) is { } request)
+                {
+                    HandleReply(request, result, item.Problem);
+                }
+            }
+        }
+
+        _answeredCountInLastFrame = pendingCount - PendingCount;
+        RecordProgress(_answeredCountInLastFrame + _unservedRequests.Count);
+        RequeueUnservedRequests();
+        RecordEvidence(_streamConnection!, evidence);
+        Advance();
+
+        // Before it follows the client to the leader, the stream stops sending and awaits its replies. New requests
+        // could otherwise overtake those that the follower is still forwarding.
+        _mustReplaceStream |= hasClientMoved;
+        return !_mustReplaceStream || _unansweredItemCount > 0;
+    }
+
+    /// <summary>Stops sending on a stream that accepts no more frames. Its replies can still arrive.</summary>
+    public void OnSendFailed() => _mustReplaceStream = true;
+
+    /// <summary>
+    /// Handles the end of the stream, or the failure to open one. The next stream sends the unanswered requests again.
+    /// </summary>
+    /// <param name="failure">Null if the driver has closed the stream because of <see cref="OnReplyFrame"/>.</param>
+    public void OnStreamClosed(TConnection connection, MemberCallException? failure)
+    {
+        // A member replies to every request that it has accepted before it ends a stream as unavailable, or because
+        // the token has expired. It checks the cluster ID and the credentials before it accepts the first request.
+        var wasDrained =
+            failure
+            is { IsClusterMismatch: true }
+                or { ErrorCode: OrdoErrorCode.Unavailable or OrdoErrorCode.Unauthenticated }
+                or { ErrorCode: OrdoErrorCode.TooManyFailures };
+        foreach (var request in _window.ListRequests().Where(request => request.Kind == WriteKind.Streamed))
+        {
+            request.Outcome = request.Outcome.AfterNoReply(mayHaveBeenAccepted: !wasDrained);
+        }
+
+        // If only the token has expired, the connection still works, and other calls share it.
+        var hasTokenExpired = _hasStreamReplied && MayNeedNewToken(failure?.ErrorCode);
+        if (failure is { WasInterrupted: false } && !hasTokenExpired)
+        {
+            _effects.FailedConnections.Add((connection, failure.Message));
+        }
+
+        _streamConnection = null;
+        _hasStreamReplied = false;
+        _unansweredItemCount = 0;
+        Advance();
+    }
+
+    public void OnCallSucceeded(WriteCall<TConnection> call, IMessage reply, TimeSpan now)
+    {
+        _now = now;
+        _callsInFlight.Remove(call.Request);
+        Complete(call.Request, reply);
+        RecordProgress(call.Request.HasSession ? 1 : 0);
+        RecordEvidence(call.Connection, MemberEvidence.CanWrite);
+        Advance();
+    }
+
+    public void OnCallFailed(WriteCall<TConnection> call, MemberCallException failure, TimeSpan now)
+    {
+        _now = now;
+        var request = call.Request;
+        _callsInFlight.Remove(request);
+        request.WasSent = call.IsRetry || failure.WasRequestSent;
+        request.Outcome =
+            request.Kind == WriteKind.Expiring ? default : request.Outcome.AfterFailedCall(failure, request.HasSession);
+        var rejection = failure.ToRejectionOrNull();
+        if (failure.Problem is null && rejection is null)
+        {
+            HandleLostCall(call, failure);
+        }
+        else
+        {
+            HandleError(request, failure.ErrorCode, failure.Message, rejection);
+            RecordProgress(request is { HasSession: true, IsPending: false } ? 1 : 0);
+            RecordEvidence(call.Connection, GetEvidence(failure.ErrorCode ?? OrdoErrorCode.Invalid));
+        }
+
+        Advance();
+    }
+
+    private bool MayNeedNewToken(OrdoErrorCode? code) => code == OrdoErrorCode.Unauthenticated && settings.CanTokenChange;
+
+    /// <summary>Handles the reply of the stream for one request of a group. It has either a result or a problem.</summary>
+    private void HandleReply(PendingRequest request, IMessage? result, Problem? problem)
+    {
+        if (problem is null)
+        {
+            if (RequestMerger.HasResultFor(result!, request.IndexInGroup))
+            {
+                Complete(request, result!);
+            }
+            else
+            {
+                _unservedRequests.Push(request);
+            }
+
+            return;
+        }
+
+        var code = problem.GetErrorCode();
+        request.Outcome = request.Outcome.AfterError(code, hasSession: true);
+
+        // A part of a group can fit where the whole does not. While an earlier attempt is in doubt, however, only the
+        // identical item may be sent.
+        var isGroupTooLarge = request.Group.IsMerged && code is OrdoErrorCode.Exhausted or OrdoErrorCode.QuotaExceeded;
+        if (isGroupTooLarge && !request.Outcome.MayHaveTakenEffect)
+        {
+            _unservedRequests.Push(request);
+            return;
+        }
+
+        // A stream keeps the token with which it was opened, so only a new stream can use a new token.
+        _mustReplaceStream |= MayNeedNewToken(code);
+        HandleError(request, code, problem.Detail, problem.ToRejectionOrNull());
+    }
+
+    private void Complete(PendingRequest request, IMessage reply)
+    {
+        if (request == _sessionCreation)
+        {
+            _sessionCreation = null;
+            SessionId = ((CreateSessionResponse)reply).Id;
+            RewindToOldestRequest();
+        }
+        else
+        {
+            request.StoreResult(reply);
+            _effects.EndedWrites.Add((request, null));
+        }
+
+        End(request);
+    }
+
+    /// <summary>Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.</summary>
+    /// <remarks>They need new numbers, because the session may have stored the responses of their groups.</remarks>
+    private void RequeueUnservedRequests()
+    {
+        while (_unservedRequests.TryPop(out var request))
+        {
+            Unlink(request);
+            request.Outcome = default;
+            request.IsMergeable = false;
+            request.WasSent = false;
+            request.IsHeldBack = true;
+            request.Node = _backlog.AddFirst(request);
+        }
+    }
+
+    /// <summary>Handles a member's error. The request's <see cref="WriteOutcome"/> must already include it.</summary>
+    /// <param name="rejection">The exception for the caller, if the error is a rejection.</param>
+    private void HandleError(PendingRequest request, OrdoErrorCode? code, string message, OrdoException? rejection)
+    {
+        request.LastError = message;
+        if (request.HasSession && code?.RequiresNewSession() == true)
+        {
+            _isSessionLost = true;
+        }
+        else if (request.HasSession && code == OrdoErrorCode.ResponseQuotaExceeded)
+        {
+            // The cluster waits for the rejected item's number, so that request must not disappear in a larger group.
+            request.IsMergeable &= request.RequestNumber != request.Group.LastNumber;
+            request.IsHeldBack = true;
+            _throttle.Pause(_now);
+        }
+        else if (MayNeedNewToken(code) && !request.HasRetriedWithNewToken)
+        {
+            request.HasRetriedWithNewToken = true;
+            Retry(request, withBackoff: false);
+        }
+        else if (rejection is null || (request.HasSession && request.Outcome.MayHaveTakenEffect))
+        {
+            // A write that is in doubt is retried even after a rejection, because its session may have the result.
+            Retry(request, withBackoff: true);
+        }
+        else
+        {
+            Fail(request, rejection);
+        }
+
+        // A call that was in flight when the client closed must not wait for a new session or for the end of a pause.
+        if (_isClosed && request.IsPending)
+        {
+            Fail(request, CreateClosedError());
+        }
+    }
+
+    /// <summary>Handles a unary call that has ended without an answer from the member.</summary>
+    private void HandleLostCall(WriteCall<TConnection> call, MemberCallException failure)
+    {
+        // If the write had little time left, its timeout says nothing about the member.
+        var hadLittleTime = call.Request.Deadline - call.SentAt <= settings.StallTimeout;
+        if (!_isClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
+        {
+            _effects.FailedConnections.Add((call.Connection, failure.Message));
+        }
+
+        if (failure is { IsTimeout: true, WasRequestSent: true })
+        {
+            call.Request.LastError ??= MemberCallException.TimeoutAdvice;
+        }
+        else if (call.Request.Kind == WriteKind.Unrepeatable && failure.WasRequestSent)
+        {
+            call.Request.LastError = failure.Message;
+        }
+
+        // The retry needs no delay of its own, because the driver backs off before it connects again.
+        Retry(call.Request, withBackoff: false);
+    }
+
+    /// <summary>Schedules the next attempt, or fails the write if it must not have another.</summary>
+    private void Retry(PendingRequest request, bool withBackoff)
+    {
+        var remaining = request.Deadline - _now;
+        if (_isClosed)
+        {
+            Fail(request, CreateClosedError());
+        }
+        else if (request.Kind == WriteKind.Unrepeatable && request.Outcome.MayHaveTakenEffect)
+        {
+            Fail(request, new OrdoOutcomeUnknownException(request.LastError!));
+        }
+        else if (request.IsCanceled && !request.Outcome.MayHaveTakenEffect)
+        {
+            Fail(request, new OrdoUnavailableException("The call was canceled, and its request was not executed."));
+        }
+        else if (!settings.RetryPolicy.AllowsRetry(remaining))
+        {
+            Fail(request, DescribeTimeout(request));
+        }
+        else if (withBackoff)
+        {
+            Delay(request, settings.RetryPolicy.GetDelay(request.RetryCount++, remaining));
+        }
+        else
+        {
+            MakeDue(request);
+        }
+    }
+
+    private void Delay(PendingRequest request, TimeSpan delay)
+    {
+        request.RetryAt = _now + delay;
+        if (!request.HasSession)
+        {
+            request.Node = _delayedCalls.AddLast(request);
+        }
+    }
+}
