@@ -49,7 +49,9 @@ internal sealed record ClientSettings(
     /// <summary>How long a new client waits to learn whether its other endpoints belong to another cluster.</summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long disposal waits for the session to close. A session that stays open expires after a day.</summary>
+    /// <summary>
+    /// How long disposal waits for the session to close. A session that stays open expires after a day.
+    /// </summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the IP addresses of a host.</summary>

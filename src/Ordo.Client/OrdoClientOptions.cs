@@ -25,8 +25,9 @@ public sealed class OrdoClientOptions
 
     /// <summary>The ID of the expected cluster, or null to accept the first cluster that the client reaches.</summary>
     /// <remarks>
-    /// Every request carries the ID, and other clusters reject it. <see cref="IOrdoClient.GetClusterAsync"/> returns the
-    /// ID. Without this option, a new client refuses endpoints of two clusters only if both answer within 0.5 seconds.
+    /// Every request carries the ID, and other clusters reject it. <see cref="IOrdoClient.GetClusterAsync"/> returns
+    /// the ID. Without this option, a new client refuses endpoints of two clusters only if both answer within 0.5
+    /// seconds.
     /// </remarks>
     public Guid? ClusterId { get; set; }
 
@@ -97,7 +98,9 @@ public sealed class OrdoClientOptions
     /// </summary>
     /// <remarks>
     /// The client resends the pending requests to the new member. Each still takes effect at most once. The limit
-    /// also applies to subscriptions and other long waits, during which the client regularly probes the member.
+    /// also applies to subscriptions and other long waits, during which the client regularly probes the member. A
+    /// client with several endpoints moves earlier if another member reports that the cluster has gone on without the
+    /// silent one.
     /// </remarks>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(2);
 

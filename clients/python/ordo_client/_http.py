@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 import httpx
 
 from ._models import Json, LockFence
-from ._runtime import Runtime
+from ._runtime import Check, Runtime
 
 
 @dataclass
@@ -34,11 +34,13 @@ class AttemptError(Exception):
         self.is_from_member = code != ""
 
 
-async def send(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
+async def send(
+    runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float, check: Check | None
+) -> Json:
     """Returns the body of a successful response, or raises AttemptError."""
     # httpx mistakes the TimeoutError of a signal handler for its own, can deadlock after an interrupt, and can swallow
     # a cancellation while it connects.
-    return await runtime.isolate(_exchange(runtime, origin, request, headers, timeout))
+    return await runtime.isolate(_exchange(runtime, origin, request, headers, timeout), check)
 
 
 async def _exchange(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:

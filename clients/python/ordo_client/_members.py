@@ -1,5 +1,6 @@
 """Discovers the members of the cluster, and chooses the one that gets the requests."""
 
+import functools
 import threading
 from time import monotonic
 
@@ -9,6 +10,7 @@ from ._http import AttemptError, Request
 from ._models import Json
 from ._runtime import Runtime
 from ._settings import Settings, parse_address
+from ._silence import INQUIRY_TIMEOUT, SilenceDetector
 
 DISCOVERY_INTERVAL = 60
 CLUSTER_ID_CHECK_TIMEOUT = 0.5
@@ -22,6 +24,8 @@ class Members:
         self._runtime = runtime
         self._lock = threading.RLock()
         self._discover_at: dict[str, float] = {}
+        self._member_ids: dict[str, int | None] = {}
+        self._silence = SilenceDetector(runtime, self._read_status)
         self._check_deadline = 0.0
         self._reported_ids: dict[str, str | None] = {}
         """The results of the check of the endpoints. An endpoint that has failed has None."""
@@ -33,7 +37,14 @@ class Members:
         """Makes one attempt, which a member of another cluster rejects."""
         if self.cluster_id is not None:
             headers = {**headers, "Ordo-Cluster-Id": self.cluster_id}
-        return await _http.send(self._runtime, f"{self._settings.scheme}://{address}", request, headers, timeout)
+        check = None
+        member_id = self._member_ids.get(address)
+        endpoints = set(self._settings.addresses)
+        # A single endpoint may be a proxy, so the client then asks nobody.
+        if member_id is not None and len(endpoints) > 1:
+            due_at = monotonic() + request.wait
+            check = functools.partial(self._silence.check, member_id, due_at, endpoints - {address}, headers)
+        return await _http.send(self._runtime, f"{self._settings.scheme}://{address}", request, headers, timeout, check)
 
     async def probe(self, address: str, headers: dict[str, str], timeout: float) -> str | None:
         """Reads the cluster's status, unless the member is known to work. Returns why it accepts no writes, or None.
@@ -57,6 +68,7 @@ class Members:
                 self.cluster_id = self.cluster_id or cluster["id"]
         if self.cluster_id.lower() != cluster["id"]:
             raise AttemptError("rejected", f"It is not in the cluster {self.cluster_id}.", "cluster-mismatch")
+        self._member_ids[address] = cluster.get("responder")
         wanted = [address, *self._settings.addresses, *discovered]
         self.addresses = [other for other in dict.fromkeys(self.addresses + wanted) if other in wanted]
 
@@ -68,6 +80,11 @@ class Members:
     def fail_over(self, failed_address: str) -> None:
         self._discover_at.pop(failed_address, None)
         self.addresses = sorted(self.addresses, key=lambda address: address == failed_address)
+
+    async def _read_status(self, endpoint: str, headers: dict[str, str]) -> Json:
+        origin = f"{self._settings.scheme}://{endpoint}"
+        status = await _http.send(self._runtime, origin, GET_CLUSTER, headers, INQUIRY_TIMEOUT, check=None)
+        return status if status.get("id") == str(self.cluster_id).lower() else {}
 
     async def _check_other_endpoints(self, address: str, cluster_id: str, headers: dict[str, str]) -> None:
         """Fails if the endpoints belong to several clusters, because the client cannot know which one is meant.

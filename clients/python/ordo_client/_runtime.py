@@ -28,6 +28,8 @@ from typing import Any, TypeVar, cast
 import httpx
 
 T = TypeVar("T")
+Check = Callable[[], float]
+"""Runs while its caller waits. It returns the seconds until it runs again, or ends the wait by raising."""
 
 MAX_CONCURRENT_CALLS = 64
 MAX_IDLE_CONNECTIONS = 128
@@ -67,7 +69,7 @@ class Runtime(ABC):
         """Runs a coroutine in the background."""
 
     @abstractmethod
-    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def isolate(self, coroutine: Coroutine[Any, Any, T], check: Check | None = None) -> T:
         """Runs a coroutine in its own thread or task, where it cannot catch an exception meant for the caller."""
 
     @abstractmethod
@@ -123,7 +125,7 @@ class BlockingRuntime(Runtime):
         # An interrupt can corrupt the locks in threading.Thread.start. Under gevent, this starts a greenlet.
         _thread.start_new_thread(contextvars.copy_context().run, (run_blocking, coroutine))
 
-    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def isolate(self, coroutine: Coroutine[Any, Any, T], check: Check | None = None) -> T:
         if sys.is_finalizing():
             return await coroutine  # No other thread runs anymore.
         results: list[T] = []
@@ -146,7 +148,8 @@ class BlockingRuntime(Runtime):
             if "interpreter shutdown" not in str(error):
                 raise
             await work  # Python 3.12 starts no threads in an atexit handler.
-        running.acquire()
+        while not running.acquire(timeout=check() if check else -1):
+            pass
         if errors:
             raise errors.pop()
         return results.pop()
@@ -200,11 +203,12 @@ class AsyncioRuntime(Runtime):
         task.add_done_callback(self._tasks.discard)
         return task
 
-    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def isolate(self, coroutine: Coroutine[Any, Any, T], check: Check | None = None) -> T:
         task = asyncio.create_task(coroutine)
         try:
-            await asyncio.wait([task])
-        except asyncio.CancelledError:
+            while not task.done():
+                await asyncio.wait([task], timeout=check() if check else None)
+        except (asyncio.CancelledError, Exception):
             task.cancel()
             task.add_done_callback(_ignore_failure)
             raise

@@ -36,7 +36,9 @@ import httpx
 from ordo_client import AsyncOrdoClient, OrdoClient, OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError
 from ordo_client._attempts import Attempts, Retry
 from ordo_client._http import AttemptError
+from ordo_client._runtime import run_blocking
 from ordo_client._session import WINDOW_SIZE, Session
+from ordo_client._silence import SilenceDetector, has_cluster_left
 
 URL = os.environ["ORDO_URL"]
 TIMEOUT = 120
@@ -61,6 +63,8 @@ class FakeMemberHandler(http.server.BaseHTTPRequestHandler):
         status = b"200 OK"
         if self.headers["Authorization"] in self.server.revoked:
             status, response = b"401 Unauthorized", {"kind": "rejected", "code": "unauthenticated", "detail": ""}
+        if self.server.is_disk_full and self.command == "POST":
+            status, response = b"503 Service Unavailable", {"kind": "unavailable", "code": "unavailable", "detail": ""}
         data = json.dumps(response).encode()
         self.wfile.write(b"HTTP/1.1 %s\r\nContent-Length: %d\r\n\r\n%s" % (status, len(data), data))
 
@@ -83,6 +87,7 @@ class FakeMember(http.server.ThreadingHTTPServer):
         self.address = f"127.0.0.1:{self.server_port}"
         self.cluster: Any = {"id": str(uuid.uuid4()), "members": [], "backend": {"healthy": True}}
         self.result: Any = {"id": 1, "first": 1, "token": 1}
+        self.is_disk_full = False
         self.revoked: set[str] = set()
         """The values of the Authorization header that it rejects."""
         self.on_request: Callable[[FakeMemberHandler], object] = lambda request: None
@@ -339,6 +344,75 @@ class FakeMemberTests(unittest.TestCase):
             atexit.register(lambda: print(client.next_id("a")))
         """
         self.assertEqual("1", self.run_script(script, self.member.address))
+
+
+class FailoverTests(unittest.TestCase):
+    def setUp(self) -> None:
+        self.status: Any = {
+            "id": str(uuid.uuid4()),
+            "leader": 2,
+            "term": 10,
+            "members": [{"id": 1, "term": 9}],
+            "backend": {"healthy": True},
+        }
+        self.first, self.second = FakeMember(self), FakeMember(self)
+        self.first.cluster = self.status | {"responder": 1}
+        self.second.cluster = self.status | {"responder": 2}
+        self.second.result = {"id": 2, "first": 2}
+        self.endpoints = f"{self.first.address},{self.second.address}"
+
+    def test_cluster_has_left_a_member_that_missed_an_election_or_is_unreachable(self) -> None:
+        cases: list[tuple[Any, bool]] = [
+            ({}, True),
+            ({"leader": None, "members": [{"id": 1, "role": "unreachable"}]}, True),
+            ({"leader": None}, False),
+            ({"leader": 1}, False),
+            ({"term": 9}, False),
+            ({"members": [{"id": 1}]}, False),
+            ({"members": []}, False),
+            ({"backend": {"healthy": False}}, False),
+        ]
+        for change, expected in cases:
+            self.assertEqual(expected, has_cluster_left(1, self.status | change), change)
+
+    def test_attempts_share_an_inquiry_and_ignore_an_older_one(self) -> None:
+        runtime = mock.Mock()
+        detector = SilenceDetector(runtime, mock.AsyncMock(return_value=self.status))
+        with mock.patch("ordo_client._silence.monotonic", return_value=100) as clock:
+            detector.check(1, 99.9, {"b"}, {})
+            runtime.spawn.assert_not_called()
+            detector.check(1, 99, {"b"}, {})
+            detector.check(1, 98, {"b"}, {})
+            runtime.spawn.assert_called_once()
+            run_blocking(runtime.spawn.call_args.args[0])
+            self.assertRaises(AttemptError, detector.check, 1, 99, {"b"}, {})
+            clock.return_value = 102
+            detector.check(1, 101, {"b"}, {})
+            runtime.spawn.call_args.args[0].close()
+
+    def test_write_leaves_a_silent_member_that_the_cluster_has_left(self) -> None:
+        async def request_id() -> int:
+            async with AsyncOrdoClient(self.endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+                return await client.next_id("a", idempotency_key="b")
+
+        test_ended = threading.Event()
+        self.addCleanup(test_ended.set)
+        self.first.on_request = lambda request: "/next" in request.path and test_ended.wait()
+        with OrdoClient(self.endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            self.assertEqual(2, client.next_id("a"))
+        self.assertEqual(2, asyncio.run(request_id()))
+
+    def test_successful_reads_do_not_keep_writes_at_a_member_with_a_full_disk(self) -> None:
+        def read_during_write(request: FakeMemberHandler) -> None:
+            if request.command == "POST":
+                list(client.list_entries("a"))
+
+        self.second.cluster["members"] = []
+        self.first.result = {"entries": []}
+        self.first.is_disk_full = True
+        self.first.on_request = read_during_write
+        with OrdoClient(self.endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            self.assertEqual(2, client.next_id("a", idempotency_key="b"))
 
 
 class TokenTests(unittest.TestCase):

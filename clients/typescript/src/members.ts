@@ -1,10 +1,12 @@
 import { OrdoRejectedError } from './errors.js';
 import type { ClusterResponse } from './responses.js';
 import { parseAddress, type Settings } from './settings.js';
+import { SilenceDetector } from './silence.js';
 import { AttemptError, type Headers, type Request, type Transport } from './transport.js';
 
 const discoveryIntervalMs = 60_000;
 const clusterIdCheckTimeoutMs = 500;
+const inquiryTimeoutMs = 1000;
 const getCluster: Request = { method: 'GET', path: 'cluster', hasFixedTimeout: true };
 
 /** Discovers the members of the cluster, and chooses the one that gets the requests. */
@@ -15,6 +17,8 @@ export class Members {
   /** All calls share one choice. A refusal is final, because a second check could miss a cluster that is slow. */
   private clusterChoice: Promise<string> | undefined;
   private readonly discoverAt = new Map<string, number>();
+  private readonly memberIds = new Map<string, number | undefined>();
+  private readonly silence = new SilenceDetector((endpoint, headers) => this.readStatus(endpoint, headers));
 
   constructor(
     private readonly settings: Settings,
@@ -27,7 +31,7 @@ export class Members {
   /** Makes one attempt, which a member of another cluster rejects. */
   send<T>(address: string, request: Request, headers: Headers, timeoutMs: number): Promise<T> {
     const pinned = this.clusterId === undefined ? headers : { 'Ordo-Cluster-Id': this.clusterId, ...headers };
-    return this.transport.send(address, request, pinned, timeoutMs);
+    return this.transport.send(address, request, pinned, timeoutMs, this.createSilenceCheck(address, request, pinned));
   }
 
   /**
@@ -50,6 +54,7 @@ export class Members {
       throw new AttemptError('rejected', detail, 'cluster-mismatch');
     }
 
+    this.memberIds.set(address, cluster.responder);
     const discovered = cluster.members
       .filter((member) => !member.learner)
       .flatMap((member) => parseAddress(member.address ?? '') ?? [])
@@ -65,6 +70,21 @@ export class Members {
   failOver(failedAddress: string): void {
     this.discoverAt.delete(failedAddress);
     this.addresses = [...this.addresses.filter((address) => address !== failedAddress), failedAddress];
+  }
+
+  /** Returns undefined if the member's ID is unknown, or if there is only one endpoint, which may be a proxy. */
+  private createSilenceCheck(address: string, request: Request, headers: Headers): (() => boolean) | undefined {
+    const memberId = this.memberIds.get(address);
+    const endpoints = new Set(this.settings.addresses);
+    if (memberId === undefined || endpoints.size === 1) return undefined;
+    endpoints.delete(address);
+    const dueAt = performance.now() + (request.waitMs ?? 0);
+    return () => this.silence.check(memberId, dueAt, [...endpoints], headers);
+  }
+
+  private async readStatus(endpoint: string, headers: Headers): Promise<ClusterResponse> {
+    const status = await this.transport.send<ClusterResponse>(endpoint, getCluster, headers, inquiryTimeoutMs);
+    return status.id === this.clusterId ? status : {};
   }
 
   /**

@@ -3,7 +3,10 @@ import type { RegisterEntry, TopicMessage } from './types.js';
 
 export interface ClusterResponse {
   id?: string;
-  members?: { address?: string; learner?: boolean }[];
+  responder?: number;
+  leader?: number | null;
+  term?: string;
+  members?: { id?: number; role?: string; term?: string; address?: string; learner?: boolean }[];
   backend?: { healthy: boolean; detail?: string };
 }
 

@@ -1,6 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { SecureContext } from 'node:tls';
+import { minSilenceMs, silenceCheckIntervalMs } from './silence.js';
 import type { LockFence } from './types.js';
 
 export interface Request {
@@ -54,8 +55,14 @@ export class Transport {
       : new http.Agent({ keepAlive: true });
   }
 
-  /** Returns the body of a successful response, or throws `AttemptError`. */
-  send<T>(address: string, request: Request, headers: Headers, timeoutMs: number): Promise<T> {
+  /** Returns the body of a successful response, or throws `AttemptError`. `shouldLeave` can end a silent attempt. */
+  send<T>(
+    address: string,
+    request: Request,
+    headers: Headers,
+    timeoutMs: number,
+    shouldLeave?: () => boolean,
+  ): Promise<T> {
     const usesTls = this.#agent instanceof https.Agent;
     const portSeparator = address.lastIndexOf(':');
     const host = address.startsWith('[') ? address.slice(1, portSeparator - 1) : address.slice(0, portSeparator);
@@ -81,8 +88,15 @@ export class Transport {
       // After a blocked event loop, timers run before I/O. Give a response that has already arrived its turn.
       const abandon = () => outgoing.destroy(new Error('The member did not respond in time'));
       const timer = setTimeout(() => setImmediate(abandon), Math.ceil(timeoutMs + (request.waitMs ?? 0)));
+      const checkSilence = () => {
+        if (shouldLeave?.())
+          outgoing.destroy(new Error('The member is silent, and the cluster has gone on without it'));
+        else silenceTimer = setTimeout(checkSilence, silenceCheckIntervalMs);
+      };
+      let silenceTimer = shouldLeave && setTimeout(checkSilence, minSilenceMs + (request.waitMs ?? 0));
       const fail = (error: Error) => {
         clearTimeout(timer);
+        clearTimeout(silenceTimer);
         // A NAT or a suspended machine loses all idle connections at once, and trying each would take a timeout.
         if (outgoing.reusedSocket && !request.signal?.aborted) this.#closeIdleConnections();
         reject(new AttemptError(isConnected ? 'outcome-unknown' : 'unavailable', describe(error)));
@@ -98,6 +112,7 @@ export class Transport {
         });
         response.on('end', () => {
           clearTimeout(timer);
+          clearTimeout(silenceTimer);
           const result = parse(response.statusCode ?? 0, Buffer.concat(chunks).toString());
           if (result instanceof AttemptError) reject(result);
           else resolve(result as T);

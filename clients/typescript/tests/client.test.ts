@@ -258,6 +258,59 @@ test('no call chooses between an old cluster and its restored member', async (co
   assert.equal(checks, 1);
 });
 
+/** Connects to member 1, which passes requests to the listener. Member 2 issues the ID 2, and reports `getStatus`. */
+async function connectToPair(context: TestContext, listener: Listener, getStatus: () => object): Promise<OrdoClient> {
+  const first = await listen(context, (request, response) => {
+    if (request.url!.includes('/cluster')) response.end(JSON.stringify({ ...healthyCluster, responder: 1 }));
+    else listener(request, response);
+  });
+  const second = await listen(context, ({ url }, response) => {
+    const status = url!.includes('/cluster') && { ...healthyCluster, responder: 2, ...getStatus() };
+    response.end(JSON.stringify(status || { first: '2' }));
+  });
+  return new OrdoClient(`${first},${second}`, { ...timeouts, clusterId: healthyCluster.id });
+}
+
+const afterElection = { leader: 2, term: '10', members: [{ id: 1, term: '9' }] };
+
+test('a write leaves a silent member that the cluster has left', async (context) => {
+  const staySilent = () => {};
+  for (const status of [afterElection, { leader: null, members: [{ id: 1, role: 'unreachable' }] }]) {
+    await using client = await connectToPair(context, staySilent, () => status);
+    assert.equal(await client.nextId('a', { idempotencyKey: 'b' }), 2n);
+  }
+});
+
+test('a write waits for a silent member that the cluster has not left', async (context) => {
+  const changes = [
+    { leader: null },
+    { leader: 1 },
+    { term: '9' },
+    { members: [{ id: 1 }] },
+    { members: [] },
+    { backend: { healthy: false } },
+    { id: randomUUID() },
+  ];
+  let held: ServerResponse | undefined;
+  const hold: Listener = (_, response) => (held = response);
+  await using client = await connectToPair(context, hold, () => {
+    const change = held && changes.shift();
+    if (!change) held?.end('{"first":"1"}');
+    return change ? { ...afterElection, ...change } : {};
+  });
+  assert.equal(await client.nextId('a', { idempotencyKey: 'b' }), 1n);
+});
+
+test('successful reads do not keep writes at a member with a full disk', async (context) => {
+  const serveOnlyReads: Listener = async ({ method }, response) => {
+    if (method === 'GET') return response.end('{"entries":[]}');
+    await client.listEntries('a').next();
+    response.writeHead(503).end(JSON.stringify({ kind: 'unavailable', code: 'unavailable', detail: '' }));
+  };
+  await using client = await connectToPair(context, serveOnlyReads, () => ({}));
+  assert.equal(await client.nextId('a', { idempotencyKey: 'b' }), 2n);
+});
+
 test('a failover skips a learner', async (context) => {
   const respondWith = (body: object) =>
     listen(context, (_, response) => response.end(JSON.stringify({ ...healthyCluster, ...body })));

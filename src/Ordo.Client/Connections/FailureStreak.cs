@@ -3,8 +3,8 @@ namespace Ordo.Client.Connections;
 /// <summary>The consecutive replies in which a member has reported that it is unavailable.</summary>
 /// <remarks>
 /// The client leaves a member only after several such replies that also span some time. A member that is briefly
-/// overloaded therefore keeps its clients. Reads and writes have separate streaks, because a member with a full disk can
-/// still serve reads.
+/// overloaded therefore keeps its clients. Reads and writes have separate streaks, because a member with a full disk
+/// can still serve reads.
 /// </remarks>
 internal readonly record struct FailureStreak(int Count, TimeSpan Since)
 {

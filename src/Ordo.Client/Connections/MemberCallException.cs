@@ -13,7 +13,8 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         "Check that the member has a certificate for this address from a trusted CA (CaCertificate, or --ca).";
 
     /// <summary>What to check after a member has received a request, but has not answered it in time.</summary>
-    public const string TimeoutAdvice = "The call timed out at a reachable member. Check that the cluster has a quorum.";
+    public const string TimeoutAdvice =
+        "The call timed out at a reachable member. Check that the cluster has a quorum.";
 
     public const string ClosedMessage = "The connection was closed.";
 
@@ -71,7 +72,9 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public static MemberCallException Interruption() =>
         new(StatusCode.Unavailable, "The client has moved to another member.") { WasInterrupted = true };
 
-    /// <summary>Describes any exception of an attempt. An unexpected one counts as a failure of the connection.</summary>
+    /// <summary>
+    /// Describes any exception of an attempt. An unexpected one counts as a failure of the connection.
+    /// </summary>
     public static MemberCallException From(Exception failure) =>
         failure switch
         {

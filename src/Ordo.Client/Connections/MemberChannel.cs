@@ -151,12 +151,20 @@ internal sealed class MemberChannel : IDisposable
                     failure
                 ),
                 RpcException status when !wasAborted || _closeReason is null => new MemberCallException(status),
-                _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? MemberCallException.ClosedMessage, failure),
+                _ => new MemberCallException(
+                    StatusCode.Unavailable,
+                    _closeReason ?? MemberCallException.ClosedMessage,
+                    failure
+                ),
             };
             var wasWritten = sendTracker?.Complete() ?? true;
             if (error.WasRequestSent && (!wasWritten || error.IsHttp2RefusedStream))
             {
-                error = new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false, WasInterrupted = error.WasInterrupted };
+                error = new MemberCallException(error.StatusCode, error.Message, error)
+                {
+                    WasRequestSent = false,
+                    WasInterrupted = error.WasInterrupted,
+                };
             }
 
             throw wasCanceled && cancellationToken.IsCancellationRequested
@@ -200,7 +208,9 @@ internal enum WaitKind
     /// </summary>
     Watch,
 
-    /// <summary>Only this member can answer, so the wait lasts until its timeout or the end of the connection.</summary>
+    /// <summary>
+    /// Only this member can answer, so the wait lasts until its timeout or the end of the connection.
+    /// </summary>
     Pinned,
 }
 

@@ -95,7 +95,11 @@ internal sealed partial class MemberConnectionManager
         foreach (var address in _configuredEndpoints.Where(address => shouldMove && address != current.Address))
         {
             var other = await TryGetStatusAsync(address).ConfigureAwait(false);
-            if (other is not null && other.Status.Leader == other.Status.Responder && TryMove(current, other.Connection))
+            if (
+                other is not null
+                && other.Status.Leader == other.Status.Responder
+                && TryMove(current, other.Connection)
+            )
             {
                 LogMovedToLeader(FormatAddress(address));
                 shouldMove = false;

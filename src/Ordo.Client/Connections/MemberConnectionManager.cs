@@ -188,7 +188,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Records that a member could not serve a read. After several such replies, the client leaves it.</summary>
+    /// <summary>
+    /// Records that a member could not serve a read. After several such replies, the client leaves it.
+    /// </summary>
     public void ReportUnavailableRead(MemberConnection connection)
     {
         bool mustLeave;
@@ -342,7 +344,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 var status = await channel
                     .CallUnaryAsync(ReadInvoker.GetClusterRpc, new(), timeout, attemptToken)
                     .ConfigureAwait(false);
-                var connection = new MemberConnection(address, channel) { EndPoint = endPoint, MemberId = status.Responder };
+                var connection = new MemberConnection(address, channel)
+                {
+                    EndPoint = endPoint,
+                    MemberId = status.Responder,
+                };
                 channel.StallDetector = new StallDetector(
                     _settings,
                     () => channel.ReadCount,

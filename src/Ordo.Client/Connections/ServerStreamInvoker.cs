@@ -102,7 +102,12 @@ internal sealed class ServerStreamInvoker(
             try
             {
                 hasMessage = await channel
-                    .RunAsync(moveNext, laterMessageTimeout, isWatch ? WaitKind.Watch : WaitKind.Pinned, cancellationToken)
+                    .RunAsync(
+                        moveNext,
+                        laterMessageTimeout,
+                        isWatch ? WaitKind.Watch : WaitKind.Pinned,
+                        cancellationToken
+                    )
                     .ConfigureAwait(false);
             }
             catch (MemberCallException failure)

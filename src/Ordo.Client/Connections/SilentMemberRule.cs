@@ -10,7 +10,9 @@ namespace Ordo.Client.Connections;
 /// </remarks>
 internal static class SilentMemberRule
 {
-    /// <summary>The silence after which the client asks. It is just below the shortest default election timeout.</summary>
+    /// <summary>
+    /// The silence after which the client asks. It is just below the shortest default election timeout.
+    /// </summary>
     public static readonly TimeSpan MinSilence = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
@@ -19,7 +21,9 @@ internal static class SilentMemberRule
     /// </summary>
     public static TimeSpan GetInquiryInterval(TimeSpan silence) => silence / 8;
 
-    /// <summary>Returns whether the status from another member shows that the cluster has left the silent one.</summary>
+    /// <summary>
+    /// Returns whether the status from another member shows that the cluster has left the silent one.
+    /// </summary>
     /// <remarks>
     /// Every working member reports a new term as soon as it learns of the new leader. A member with an older term has
     /// therefore missed an election. If the silent member was not the leader, or the log backend has none, there is no

@@ -40,7 +40,9 @@ internal sealed class StallDetector : IDisposable
 
     /// <param name="getReadCount">Returns <see cref="ITransportConnection.ReadCount"/>.</param>
     /// <param name="probe">Returns the member's status, or null if the call fails.</param>
-    /// <param name="onSilence">Runs at each check while a response is overdue. See <see cref="SilentMemberRule"/>.</param>
+    /// <param name="onSilence">
+    /// Runs at each check while a response is overdue. See <see cref="SilentMemberRule"/>.
+    /// </param>
     /// <param name="onStall">Receives the reason, and must close the connection.</param>
     public StallDetector(
         ClientSettings settings,

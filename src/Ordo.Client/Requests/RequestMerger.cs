@@ -3,7 +3,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Decides which requests can form a <see cref="RequestGroup"/>, and builds the request of a group.</summary>
+/// <summary>
+/// Decides which requests can form a <see cref="RequestGroup"/>, builds the request of a group, and divides its result.
+/// </summary>
 internal static class RequestMerger
 {
     /// <summary>The most idempotency keys or messages of a group. A member accepts no more keys.</summary>
@@ -41,6 +43,35 @@ internal static class RequestMerger
     /// <summary>Returns false if a group has succeeded without one of its requests, which then had no effect.</summary>
     public static bool HasResultFor(IMessage result, int? indexInGroup) =>
         result is not NextForKeysResponse keyed || (keyed.IssuedKeys & (1UL << indexInGroup!.Value)) != 0;
+
+    /// <inheritdoc cref="ResultReader{TResult}"/>
+    public static IdRange ReadIds(IMessage reply, int? indexInGroup)
+    {
+        if (reply is NextForKeysResponse keyed)
+        {
+            var earlierKeys = keyed.IssuedKeys & ((1UL << indexInGroup!.Value) - 1);
+            var own = keyed.First + ((long)ulong.PopCount(earlierKeys) * keyed.Step);
+            return new IdRange(own, own, keyed.Step);
+        }
+
+        var ids = ((NextResponse)reply).ToIdRange();
+        if (indexInGroup is not { } index)
+        {
+            return ids;
+        }
+
+        var id = ids.First + (index * ids.Step);
+        return new IdRange(id, id, ids.Step);
+    }
+
+    /// <inheritdoc cref="ResultReader{TResult}"/>
+    public static OffsetRange ReadOffsets(IMessage reply, int? indexInGroup)
+    {
+        var published = (PublishResponse)reply;
+        return published.First + indexInGroup is { } offset
+            ? new OffsetRange(offset, offset)
+            : published.ToOffsetRange();
+    }
 
     public static IMessage Merge(List<IMessage> payloads)
     {

@@ -67,7 +67,12 @@ internal sealed partial class WriteInvoker
             }
 
             reply = await call
-                .Connection.Channel.RunAsync(request.UnaryCall ?? Bind(request.Payload), call.Timeout, waitKind, _closing)
+                .Connection.Channel.RunAsync(
+                    request.UnaryCall ?? Bind(request.Payload),
+                    call.Timeout,
+                    waitKind,
+                    _closing
+                )
                 .ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // The machine must learn of the end of every call, or its caller would wait forever.

@@ -92,7 +92,9 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Sends frames until none is left. Each holds the requests that arrived during the previous write.</summary>
+    /// <summary>
+    /// Sends frames until none is left. Each holds the requests that arrived during the previous write.
+    /// </summary>
     private async Task RunSendLoopAsync()
     {
         while (TakeFrame() is var (frame, writer, retryCount))

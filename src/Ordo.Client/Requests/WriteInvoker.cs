@@ -3,7 +3,9 @@ using Ordo.Client.Connections;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Carries out all writes of a client, by running a <see cref="WriteMachine{TConnection}"/> over gRPC.</summary>
+/// <summary>
+/// Carries out all writes of a client, by running a <see cref="WriteMachine{TConnection}"/> over gRPC.
+/// </summary>
 /// <remarks>
 /// The machine makes every decision, and this class only sends, receives and keeps time. Three loops run while the
 /// machine has work for them. One sends the unary calls, one opens streams and receives their replies, and one sends

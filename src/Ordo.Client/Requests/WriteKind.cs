@@ -45,6 +45,8 @@ internal static class WriteKinds
             _ => WriteKind.Unrepeatable,
         };
 
-    /// <summary>Returns the field for the <see cref="SessionRequest"/>, or null if the rpc supports no session.</summary>
+    /// <summary>
+    /// Returns the field for the <see cref="SessionRequest"/>, or null if the rpc supports no session.
+    /// </summary>
     public static FieldDescriptor? FindSessionField(IMessage payload) => payload.Descriptor.FindFieldByName("session");
 }

@@ -37,7 +37,9 @@ internal sealed partial class WriteMachine<TConnection>
             _ => ErrorTable.Get(code.Value).IsStoredInSession ? MemberEvidence.CanWrite : MemberEvidence.None,
         };
 
-    /// <summary>Leaves a member whose writes keep failing. Reads play no part, because they can work nevertheless.</summary>
+    /// <summary>
+    /// Leaves a member whose writes keep failing. Reads play no part, because they can work nevertheless.
+    /// </summary>
     private void RecordEvidence(TConnection connection, MemberEvidence evidence)
     {
         if (connection != _failingConnection)
@@ -76,7 +78,7 @@ internal sealed partial class WriteMachine<TConnection>
         {
             var silence = _now - _streamSilentSince;
             waits = waits.Append((_streamConnection!, silence));
-            if (silence > settings.StallTimeout)
+            if (silence >= settings.StallTimeout)
             {
                 _effects.FailedConnections.Add((_streamConnection!, "The member has stopped responding."));
             }

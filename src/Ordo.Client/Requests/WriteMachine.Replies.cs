@@ -122,9 +122,12 @@ internal sealed partial class WriteMachine<TConnection>
         Advance();
     }
 
-    private bool MayNeedNewToken(OrdoErrorCode? code) => code == OrdoErrorCode.Unauthenticated && settings.CanTokenChange;
+    private bool MayNeedNewToken(OrdoErrorCode? code) =>
+        code == OrdoErrorCode.Unauthenticated && settings.CanTokenChange;
 
-    /// <summary>Handles the reply of the stream for one request of a group. It has either a result or a problem.</summary>
+    /// <summary>
+    /// Handles the reply of the stream for one request of a group. It has either a result or a problem.
+    /// </summary>
     private void HandleReply(PendingRequest request, IMessage? result, Problem? problem)
     {
         if (problem is null)
@@ -175,7 +178,9 @@ internal sealed partial class WriteMachine<TConnection>
         End(request);
     }
 
-    /// <summary>Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.</summary>
+    /// <summary>
+    /// Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.
+    /// </summary>
     /// <remarks>They need new numbers, because the session may have stored the responses of their groups.</remarks>
     private void RequeueUnservedRequests()
     {

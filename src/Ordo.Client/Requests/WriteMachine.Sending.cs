@@ -17,7 +17,9 @@ internal sealed partial class WriteMachine<TConnection>
     /// <summary>The stream has sent or skipped all requests with a lower number.</summary>
     private ulong _nextNumberToSend = 1;
 
-    /// <summary>How many replies the member owes on the stream, including those for writes that have timed out.</summary>
+    /// <summary>
+    /// How many replies the member owes on the stream, including those for writes that have timed out.
+    /// </summary>
     private int _unansweredItemCount;
 
     /// <summary>Whether the stream sends nothing more, and is closed once it has all its replies.</summary>
@@ -95,7 +97,9 @@ internal sealed partial class WriteMachine<TConnection>
     }
 
     /// <summary>Returns the next unary call, or null if none can be sent now.</summary>
-    /// <remarks>The driver must report its end to <see cref="OnCallSucceeded"/> or <see cref="OnCallFailed"/>.</remarks>
+    /// <remarks>
+    /// The driver must report its end to <see cref="OnCallSucceeded"/> or <see cref="OnCallFailed"/>.
+    /// </remarks>
     public WriteCall<TConnection>? TakeCall(TConnection connection, TimeSpan now)
     {
         if (!HasCallToSend)

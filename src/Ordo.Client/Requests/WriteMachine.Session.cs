@@ -88,7 +88,7 @@ internal sealed partial class WriteMachine<TConnection>
     /// </remarks>
     private void AcknowledgeIfIdle()
     {
-        if (SessionId == 0)
+        if (SessionId == 0 || _isClosed)
         {
             AcknowledgeAt = null;
         }

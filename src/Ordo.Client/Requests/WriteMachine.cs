@@ -17,7 +17,9 @@ namespace Ordo.Client.Requests;
 /// makes that safe.
 /// </para>
 /// </remarks>
-/// <typeparam name="TConnection">The driver's connection to a member. The machine only compares and returns it.</typeparam>
+/// <typeparam name="TConnection">
+/// The driver's connection to a member. The machine only compares and returns it.
+/// </typeparam>
 internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     where TConnection : class
 {
@@ -177,7 +179,8 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
         return effects;
     }
 
-    private static OrdoUnavailableException CreateClosedError() => new("The client was closed before the call completed.");
+    private static OrdoUnavailableException CreateClosedError() =>
+        new("The client was closed before the call completed.");
 
     /// <summary>Lets waiting writes move up. It runs at the end of every event that can make space for them.</summary>
     private void Advance()
@@ -268,7 +271,9 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
         }
     }
 
-    /// <summary>Ends a write with an error. Its <see cref="WriteOutcome"/> decides which kind the caller gets.</summary>
+    /// <summary>
+    /// Ends a write with an error. Its <see cref="WriteOutcome"/> decides which kind the caller gets.
+    /// </summary>
     private void Fail(PendingRequest request, OrdoException cause)
     {
         End(request);

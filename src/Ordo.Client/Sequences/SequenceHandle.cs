@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Ordo.Client.Declarations;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
@@ -27,7 +26,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default) =>
         IssueAsync(
             GetIdRequest(count: 1, idempotencyKey),
-            static (reply, indexInGroup) => ReadIds(reply, indexInGroup).First,
+            static (reply, indexInGroup) => RequestMerger.ReadIds(reply, indexInGroup).First,
             static id => id,
             cancellationToken
         );
@@ -36,7 +35,13 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         int count,
         string? idempotencyKey = null,
         CancellationToken cancellationToken = default
-    ) => IssueAsync(GetIdRequest(count, idempotencyKey), ReadIds, static ids => ids.First, cancellationToken);
+    ) =>
+        IssueAsync(
+            GetIdRequest(count, idempotencyKey),
+            RequestMerger.ReadIds,
+            static ids => ids.First,
+            cancellationToken
+        );
 
     public async Task<SequenceInfo> CreateAsync(
         SequenceOptions? options = null,
@@ -171,25 +176,6 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
                 Numbers = reply.ToNumbers(),
                 Voided = reply.HasVoided ? reply.Voided : null,
             };
-    }
-
-    private static IdRange ReadIds(IMessage reply, int? indexInGroup)
-    {
-        if (reply is NextForKeysResponse keyed)
-        {
-            var earlierKeys = keyed.IssuedKeys & ((1UL << indexInGroup!.Value) - 1);
-            var own = keyed.First + ((long)ulong.PopCount(earlierKeys) * keyed.Step);
-            return new IdRange(own, own, keyed.Step);
-        }
-
-        var ids = ((NextResponse)reply).ToIdRange();
-        if (indexInGroup is not { } index)
-        {
-            return ids;
-        }
-
-        var id = ids.First + (index * ids.Step);
-        return new IdRange(id, id, ids.Step);
     }
 
     private NextRequest GetIdRequest(int count, string? idempotencyKey)

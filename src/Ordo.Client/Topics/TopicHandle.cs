@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Client.Declarations;
+using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -33,7 +34,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         request.Messages.Add(ToProtoMessage(message, TraceHeaders.Capture()));
         return client.ExecuteAsync(
             request,
-            static (reply, indexInGroup) => ((PublishResponse)reply).First + (indexInGroup ?? 0),
+            static (reply, indexInGroup) => RequestMerger.ReadOffsets(reply, indexInGroup).First,
             _declaration,
             cancellationToken
         );
@@ -49,15 +50,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         ClientLimits.CheckMessageBatch(messages);
         var request = CreatePublishRequest(idempotencyKey, expectedOffset);
         request.Messages.Add(ToProtoMessages(messages));
-        return client.ExecuteAsync(
-            request,
-            static (reply, indexInGroup) =>
-                ((PublishResponse)reply).First + indexInGroup is { } offset
-                    ? new OffsetRange(offset, offset)
-                    : ((PublishResponse)reply).ToOffsetRange(),
-            _declaration,
-            cancellationToken
-        );
+        return client.ExecuteAsync(request, RequestMerger.ReadOffsets, _declaration, cancellationToken);
     }
 
     public async IAsyncEnumerable<TopicMessage> WatchAsync(

@@ -58,6 +58,8 @@ public sealed class ProjectReferenceTests
             "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" =>
             [
                 .. MemberCoreProjectNames,
+                "Ordo.Protocol",
+                "Ordo.Client",
                 "Ordo.Simulation",
             ],
             "tools" when project.Name == "Ordo.TestKit" => [],

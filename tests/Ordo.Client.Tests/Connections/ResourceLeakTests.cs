@@ -123,7 +123,8 @@ public sealed class ResourceLeakTests
     }
 
     private static bool HasNoStreamsOrPendingRequests(OrdoClient client) =>
-        client.WriteInvoker.StreamLoopTask.IsCompleted && client.WriteInvoker.Locked(machine => machine.PendingCount) == 0;
+        client.WriteInvoker.StreamLoopTask.IsCompleted
+        && client.WriteInvoker.Locked(machine => machine.PendingCount) == 0;
 
     private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
     {

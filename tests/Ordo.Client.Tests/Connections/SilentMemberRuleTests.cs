@@ -27,7 +27,12 @@ public sealed class SilentMemberRuleTests
     )
     {
         var silent = new Member { Id = 1, Role = role };
-        var status = new Cluster { Term = 7, Backend = new() { Healthy = isHealthy }, Members = { silent } };
+        var status = new Cluster
+        {
+            Term = 7,
+            Backend = new() { Healthy = isHealthy },
+            Members = { silent },
+        };
         if (memberTerm != 0)
         {
             silent.Term = memberTerm;

@@ -17,7 +17,13 @@ public sealed class StallDetectorTests : IDisposable
     public StallDetectorTests()
     {
         var settings = ClientHarness.CreateSettings(ClientHarness.CreateClientOptions(), clock: _clock);
-        _detector = new StallDetector(settings, () => _readCount, ProbeAsync, () => _silenceCount++, _ => _isStalled = true);
+        _detector = new StallDetector(
+            settings,
+            () => _readCount,
+            ProbeAsync,
+            () => _silenceCount++,
+            _ => _isStalled = true
+        );
     }
 
     [Fact]

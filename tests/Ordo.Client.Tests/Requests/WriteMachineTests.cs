@@ -176,7 +176,13 @@ public sealed class WriteMachineTests
     {
         var nonce = 0UL;
         var retryPolicy = new RetryPolicy(new Random(TestSeed.Get()));
-        return new(new WriteSettings(StallTimeout, retryPolicy, () => ++nonce) { UseSessions = useSessions, CanTokenChange = true });
+        return new(
+            new WriteSettings(StallTimeout, retryPolicy, () => ++nonce)
+            {
+                UseSessions = useSessions,
+                CanTokenChange = true,
+            }
+        );
     }
 
     private static Problem ToProblem(string wireCode)

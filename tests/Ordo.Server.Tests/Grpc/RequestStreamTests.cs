@@ -6,6 +6,9 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
+using Ordo.Server.Access;
+using Ordo.Server.Features;
+using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Access.TestUsers;
 
@@ -93,6 +96,66 @@ public sealed class RequestStreamTests : IAsyncLifetime
         Assert.Contains(Name + """{error_type="rejected",operation="next"} 1""", lines);
     }
 
+    [Fact]
+    public async Task Lock_requests_are_validated_like_unary_calls()
+    {
+        var replies = await ExecuteAsync([
+            new() { AcquireLock = new() { Name = "a" } },
+            new() { ReleaseLock = new() { Name = "a" } },
+        ]);
+
+        Assert.All(replies, reply =>
+            Assert.StartsWith("The field 'leaseId'", reply.Problem.Detail, StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task Grant_for_a_client_that_has_left_is_undone_unless_its_session_stores_it(
+        bool hasSession,
+        int holders
+    )
+    {
+        var lease = (await _member.Api.SendAsync("POST", "/v1/leases", """{"ttl":"10m"}""")).BodyJson["id"]!;
+        var session = (await _member.Api.SendAsync("POST", "/v1/sessions", "{}")).BodyJson["id"]!;
+        var acquire = new AcquireLockRequest { Name = "job", LeaseId = (ulong)lease };
+        var frame = new ExecuteRequest
+        {
+            LowestPending = 1,
+            Items =
+            {
+                new RequestItem { RequestNumber = 1, AcquireLock = acquire },
+            },
+        };
+        if (hasSession)
+        {
+            frame.SessionId = (ulong)session;
+        }
+
+        // The event loop is blocked until the client has left, so the grant comes too late for it.
+        using var leaving = new CancellationTokenSource();
+        var member = _member.Server.MemberHost;
+        var blocked = member.ReadAsync(_ => leaving.Token.WaitHandle.WaitOne(), local: true, TimeSpan.FromDays(1));
+        var call = new OperationCall(
+            new(member, TimeSpan.FromDays(1), CancellationToken.None),
+            Caller.System,
+            DateTime.MaxValue
+        )
+        {
+            Cancellation = leaving.Token,
+        };
+        await Task.WhenAny(RequestStream.RunAsync(new OneFrameStream(frame, leaving), call));
+        await blocked;
+
+        // A read follows the acquisition, but the undoing needs one more command.
+        await Eventually.TrueAsync("the lock has the expected holders", async () =>
+            (int)(await _member.Api.GetAsync("/v1/locks/job")).BodyJson["holderCount"]! == holders
+        );
+        await ExecuteAsync([Next("a"), Next("a")]);
+        Assert.Equal(holders, (int)(await _member.Api.GetAsync("/v1/locks/job")).BodyJson["holderCount"]!);
+    }
+
     private static RequestItem Next(string name) => new() { Next = new() { Name = name } };
 
     private static RequestItem Publish(int bytes) =>
@@ -123,5 +186,27 @@ public sealed class RequestStreamTests : IAsyncLifetime
         await call.RequestStream.CompleteAsync();
         var frames = await call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation);
         return [.. frames.SelectMany(frame => frame.Items).OrderBy(reply => reply.RequestNumber)];
+    }
+
+    /// <summary>A client that sends one frame, and then cancels its call.</summary>
+    private sealed class OneFrameStream(ExecuteRequest frame, CancellationTokenSource leaving)
+        : IDuplexStream<ExecuteRequest, ExecuteResponse>
+    {
+        private bool _hasSent;
+
+        public async ValueTask<ExecuteRequest?> ReadAsync()
+        {
+            if (!Interlocked.Exchange(ref _hasSent, true))
+            {
+                return frame;
+            }
+
+            await leaving.CancelAsync();
+            throw new OperationCanceledException();
+        }
+
+        public Task WriteAsync(ExecuteResponse reply, CancellationToken cancellation) => Task.CompletedTask;
+
+        public void CancelPendingRead() { }
     }
 }

@@ -100,19 +100,18 @@ public sealed class FailoverTests : IAsyncLifetime
         await other.GetSequence("ids").NextAsync(cancellationToken: cancellation);
         await client.GetSequence("ids").NextAsync(cancellationToken: cancellation);
         var connection = client.ConnectionManager.CurrentConnection!;
-        using var abandon = new CancellationTokenSource();
 
         proxy.FreezeOpenConnections();
-        var upload = client.GetNode("/large").CreateAsync(new byte[100_000], cancellationToken: abandon.Token);
+        var upload = client.GetNode("/large").CreateAsync(new byte[100_000], cancellationToken: cancellation);
         await Eventually.TrueAsync("the write arrives", async () =>
             await other.GetNode("/large").GetAsync() is not null
         );
         AdvanceUntilClientLeaves(client, connection);
         Assert.Same(connection, client.ConnectionManager.CurrentConnection);
 
-        await abandon.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload);
-        Assert.InRange(AdvanceUntilClientLeaves(client, connection), TimeSpan.Zero, StallTimeout);
+        _clientClock.Advance(client.Settings.CallTimeout);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => upload);
+        Assert.NotSame(connection, client.ConnectionManager.CurrentConnection);
     }
 
     /// <summary>Returns the time since the last data, which may have been under way at the freeze.</summary>

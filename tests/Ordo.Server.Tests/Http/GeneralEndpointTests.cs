@@ -16,7 +16,9 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         Assert.True((long)cluster["term"]! > 0);
         var clusterMember = Assert.Single(cluster["members"]!.AsArray())!;
         Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
+        Assert.Equal((long)cluster["term"]!, (long)clusterMember["term"]!);
         clusterMember.AsObject().Remove("version");
+        clusterMember.AsObject().Remove("term");
         Assert.Equal(
             """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0,"learner":false}""",
             SerializeWithoutProperty(clusterMember, "appliedIndex")

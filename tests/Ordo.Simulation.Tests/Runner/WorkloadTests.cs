@@ -75,21 +75,24 @@ public sealed class WorkloadTests
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public void Simulated_clients_are_throttled_and_retry_executed_requests_in_evicted_sessions()
+    public void Real_client_merges_keys_is_throttled_loses_sessions_and_leaves_silent_members()
     {
         var counters = new SimulationCounters();
         for (ulong seed = 1; seed <= 40 && !IsComplete(); seed++)
         {
-            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "restarts") with { ClientCount = 14 };
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with { ClientCount = 14 };
             var world = new Simulation.SimulationWorld(seed, profile);
             var violation = InvariantViolationException.RunAndCaptureViolation(world.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             counters.Add(world.Counters);
         }
 
-        Assert.True(IsComplete(), "No request was throttled, or none was retried in an evicted session.");
+        Assert.True(IsComplete(), "The real client has not met every kind of event.");
 
-        bool IsComplete() => counters is { RequestsThrottled: > 0, ExecutedRequestsRetriedAfterEviction: > 0 };
+        bool IsComplete() =>
+            counters
+                is { RequestsThrottled: > 0, ExecutedRequestsRetriedAfterEviction: > 0 }
+                    and { MergedKeyedRequests: > 0, SilentMembersLeft: > 0 };
     }
 
     [Fact]

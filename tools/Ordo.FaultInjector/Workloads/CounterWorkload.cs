@@ -44,4 +44,38 @@ internal static class CounterWorkload
             return attempt;
         }
     }
+
+    /// <summary>
+    /// Starts several keyed writes at once through one .NET client, which merges them into one request. One of them
+    /// repeats an earlier key, so the client also has to send a part of that request again on its own.
+    /// </summary>
+    public static async Task RunBurstsAsync(WorkloadClient client, DotNetApi api, Func<Counter> pickCounter)
+    {
+        const int NewWritesPerBurst = 4;
+        List<Write> earlier = [];
+        await using (api)
+        {
+            await client.RepeatAsync(async () =>
+            {
+                var counter = pickCounter();
+                List<Write> writes =
+                [
+                    .. Enumerable.Range(0, NewWritesPerBurst).Select(_ => new Write(counter, HasKey: true)),
+                ];
+                if (earlier.FindLast(write => write.Counter == counter) is { } repeated)
+                {
+                    writes.Insert(NewWritesPerBurst / 2, repeated);
+                }
+
+                var attempts = await Task.WhenAll(writes.Select(WriteUntilKnownAsync));
+                earlier.AddRange(writes.Where((_, index) => attempts[index].Outcome == Outcome.Ok));
+                return attempts.All(attempt => attempt.Outcome == Outcome.Ok);
+            });
+        }
+
+        async Task<Attempt> WriteUntilKnownAsync(Write write) =>
+            await client.WriteAsync(api, write) is { Outcome: not Outcome.Unknown } attempt
+                ? attempt
+                : await client.UntilSuccessAsync(() => client.WriteAsync(api, write));
+    }
 }

@@ -75,6 +75,11 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
             Start($"dead-letters-{number}", client => new DeadLetterWorkload(client, Topic).RunAsync());
         }
 
+        Start("dotnet-bursts", client =>
+            CounterWorkload.RunBurstsAsync(client, new DotNetApi(cluster, user), () =>
+                Random.Shared.OneIn(2) ? Ids : PickInvoices()
+            )
+        );
         Start("zookeeper", client => CounterWorkload.RunAsync(client, new ZooKeeperApi(cluster, user), [() => Node]));
         Start("http-lock", LockWorkloads.RunHttpAsync);
         Start("dotnet-consumer", client => ConsumerWorkloads.RunDotNetAsync(client, Topic));

@@ -37,6 +37,7 @@ internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope
                 Envelope = Envelope with
                 {
                     Command = new NextIdsCommand(command.Name, 1, command.CreateIfMissing, key),
+                    SessionRequestId = null,
                 },
                 Result = CommandResult.Ok(new IssuedIds(id, id, ids.Step, stored.ExpiresAtMs)),
             };

@@ -78,11 +78,12 @@ internal sealed class ExactlyOnceChecker
         {
             OnAppliedInSession(session, execution);
         }
-        else if (GetScopedIdempotencyKey(envelope.Command) is { } key)
+
+        if (GetScopedIdempotencyKey(envelope.Command) is { } key)
         {
             OnAppliedWithIdempotencyKey(key, execution);
         }
-        else if (envelope.Command is NextIdsCommand plain && execution.IssuesNewIds)
+        else if (envelope is { Command: NextIdsCommand plain, SessionRequestId: null } && execution.IssuesNewIds)
         {
             GetOrCreateRequestCounts(
                 envelope.Origin.Member,
@@ -97,12 +98,13 @@ internal sealed class ExactlyOnceChecker
     /// Finds and returns the applied command with the given idempotency key. Checks that the client received that
     /// command's result.
     /// </summary>
-    public CommandExecution CheckResponse(string name, string key, in CommandResult result)
-    {
-        var original = _executionsByIdempotencyKey.GetValueOrDefault((name, key))
-            ?? throw CreateViolation($"key {key} of {name} has a response but was never applied");
-        return CheckSameResult(original, result, $"key {key} of {name}");
-    }
+    public CommandExecution CheckResponse(string name, string key, in CommandResult result) =>
+        CheckSameResult(GetExecution(name, key), result, $"key {key} of {name}");
+
+    /// <summary>Returns the command that has used an idempotency key, for which a client has a response.</summary>
+    public CommandExecution GetExecution(string name, string key) =>
+        _executionsByIdempotencyKey.GetValueOrDefault((name, key))
+        ?? throw CreateViolation($"key {key} of {name} has a response but was never applied");
 
     /// <summary>
     /// Finds and returns the applied command for a request in a client session. Checks that the client received that
@@ -111,14 +113,14 @@ internal sealed class ExactlyOnceChecker
     public CommandExecution CheckResponse(SessionRequestId request, in CommandResult result)
     {
         var description = $"request {request.RequestNumber} of session {request.SessionId}";
-        var original = _executionsBySessionRequest.GetValueOrDefault((request.SessionId, request.RequestNumber))
+        var original = FindExecution(request)
             ?? throw CreateViolation($"{description} has a response but was never applied");
         return CheckSameResult(original, result, description);
     }
 
-    /// <summary>Returns whether a request in a client session has taken effect.</summary>
-    public bool WasExecuted(SessionRequestId request) =>
-        _executionsBySessionRequest.ContainsKey((request.SessionId, request.RequestNumber));
+    /// <summary>Returns the command that has used a request number of a client session, or null.</summary>
+    public CommandExecution? FindExecution(SessionRequestId request) =>
+        _executionsBySessionRequest.GetValueOrDefault((request.SessionId, request.RequestNumber));
 
     /// <summary>
     /// Runs when the cluster rejects an idempotency key as reused. Checks that an earlier command really used the key.
@@ -223,7 +225,10 @@ internal sealed class ExactlyOnceChecker
         {
             throw CreateViolation($"session {request.SessionId} accepted a request after it had ended");
         }
-        else if (execution.Result.IsReplayed)
+        else if (
+            execution.Result.Replay == ReplaySource.Session
+            || (execution.Result.IsReplayed && FindExecution(request) is not null)
+        )
         {
             CheckResponse(request, execution.Result);
         }

@@ -1,248 +1,143 @@
+using Google.Protobuf;
+using Ordo.Client;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A client that uses a session, which lets the cluster deduplicate retries. The client sends up to three concurrent
-/// requests, and retries each until a result arrives. Some requests create or remove the client's own sequences. The
-/// client sometimes closes its session, or abandons it as a killed process would. The cluster may evict the session.
+/// An application that writes through the state machine of the real .NET client, which numbers, merges and retries its
+/// requests. It starts several writes at once and waits for all of them. Some create or remove its own sequences.
+/// Meanwhile, its session may be deleted or evicted, and it may start again as a killed process would.
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
-    private const int MaxRequestsInFlight = 3;
+    private const int MaxConcurrentWrites = 6;
 
-    private readonly SortedDictionary<ulong, Request> _pendingRequests = [];
-    private ulong _sessionId;
-    private ulong _lastRequestNumber;
-    private bool _isSessionEvicted;
+    private readonly List<NextRequest> _completedKeyedRequests = [];
+    private SimulatedWriteDriver? _driver;
+    private int _pendingCount;
+    private int _keyCount;
     private int _scratchSequenceIndex;
-
-    private sealed class Request(ulong number, Command command, ulong startPosition)
-    {
-        public ulong Number { get; } = number;
-
-        public Command Command { get; } = command;
-
-        public ulong AcknowledgedPositionAtStart { get; } = startPosition;
-
-        public int AttemptsInFlight { get; set; }
-
-        public int AttemptCount { get; set; }
-
-        public bool HasReceivedResult { get; set; }
-    }
+    private bool _hasFailedWrite;
 
     protected override void SendNextRequest()
     {
-        if (_sessionId == 0 || _isSessionEvicted || ShouldBecomeIdle())
+        if (_driver is null || Random.Next(15) == 0)
         {
-            OpenSession();
+            _driver?.Kill();
+            _driver = new SimulatedWriteDriver(World, Random, PickHost);
         }
-        else if (Random.Next(60) == 0)
+
+        if (_driver.SessionId != 0 && Random.Next(30) == 0)
         {
-            CloseSession();
+            // The deletion races with the writes, as an eviction can.
+            var deletion = new DeleteSessionCommand(_driver.SessionId);
+            RetryLater(() => SendCommand(PickHost(), deletion, sessionRequestId: null, (_, _, _) => { }));
         }
-        else if (ShouldBecomeIdle())
+
+        // The client merges neighboring requests of the same kind, so a burst mostly repeats one kind.
+        var createWrite = PickKindOfWrite();
+        _hasFailedWrite = false;
+        _pendingCount = (int)Random.NextInRange(1, MaxConcurrentWrites);
+        foreach (var _ in Enumerable.Range(0, _pendingCount))
         {
-            var acknowledgment = new AcknowledgeResponsesCommand(_sessionId, _lastRequestNumber + 1);
-            SendCommand(PickHost(), acknowledgment, sessionRequestId: null, (_, _, _) => ScheduleNextRequest());
+            _driver.Submit(Random.NextBool(0.8) ? createWrite() : PickKindOfWrite()());
+        }
+    }
+
+    private void OnWriteEnded(SimulatedWrite write, Exception? failure)
+    {
+        _hasFailedWrite |= failure is OrdoUnavailableException or OrdoOutcomeUnknownException;
+        if (failure is null && write.Payload is NextRequest { HasIdempotencyKey: true } keyed)
+        {
+            _completedKeyedRequests.Add(keyed);
+        }
+
+        if (--_pendingCount > 0)
+        {
+            return;
+        }
+
+        if (IsStopping && _hasFailedWrite)
+        {
+            // The run converges only after an answer, which shows that the faults have not left the client stuck.
+            _hasFailedWrite = false;
+            _pendingCount = 1;
+            RetryLater(() => _driver!.Submit(CreateWrite(new NextRequest { Name = PickSequenceName() })));
         }
         else
         {
-            for (var remaining = Random.NextInRange(1, MaxRequestsInFlight); remaining > 0; remaining--)
-            {
-                StartRequest();
-            }
+            // After a long pause, the client acknowledges its last responses.
+            var pause = Random.Next(40) == 0 ? TimeSpan.FromSeconds(2) : TimeSpan.Zero;
+            World.EventQueue.ScheduleAfter(pause, ScheduleNextRequest);
         }
     }
 
-    private bool ShouldBecomeIdle() => World.Profile.HasIdleSessions && Random.Next(15) == 0;
-
-    private void OpenSession() =>
-        SendCommand(PickHost(), new CreateSessionCommand(), sessionRequestId: null, (attempt, outcome, result) =>
-        {
-            if (outcome == AttemptOutcome.Completed)
-            {
-                World.Checkers.LinearizabilityChecker.OnCommandCompleted(
-                    attempt.AcknowledgedPositionAtStart,
-                    result.GetPayload<OpenedSession>().SessionId,
-                    "the opening of a session"
-                );
-                _sessionId = result.GetPayload<OpenedSession>().SessionId;
-                _lastRequestNumber = 0;
-                _isSessionEvicted = false;
-            }
-            else if (IsStopping)
-            {
-                RetryLater(OpenSession);
-                return;
-            }
-
-            ScheduleNextRequest();
-        });
-
-    private void CloseSession() =>
-        SendCommand(PickHost(), new DeleteSessionCommand(_sessionId), sessionRequestId: null, (_, _, _) =>
-        {
-            _sessionId = 0; // The session is abandoned even if the command failed.
-            ScheduleNextRequest();
-        });
-
-    private void StartRequest()
-    {
-        var request = new Request(
-            ++_lastRequestNumber,
-            PickCommand(),
-            World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition
-        );
-        _pendingRequests.Add(request.Number, request);
-        SendAttempt(request);
-        if (Random.NextBool(0.1))
-        {
-            SendAttempt(request);
-        }
-    }
-
-    private void SendAttempt(Request request)
-    {
-        request.AttemptsInFlight++;
-        request.AttemptCount++;
-        var requestId = new SessionRequestId(_sessionId, request.Number, _pendingRequests.Keys.First());
-        SendCommand(PickHost(), request.Command, requestId, (_, outcome, result) =>
-            OnAttemptCompleted(request, requestId, outcome, result)
-        );
-    }
-
-    private void OnAttemptCompleted(
-        Request request,
-        SessionRequestId requestId,
-        AttemptOutcome outcome,
-        in CommandResult result
-    )
-    {
-        request.AttemptsInFlight--;
-        if (outcome == AttemptOutcome.Completed)
-        {
-            CheckResponse(request, requestId, result);
-        }
-
-        if (request.AttemptsInFlight > 0)
-        {
-            return;
-        }
-
-        if (!request.HasReceivedResult)
-        {
-            RetryLater(() => SendAttempt(request));
-            return;
-        }
-
-        _pendingRequests.Remove(request.Number);
-        if (_pendingRequests.Count == 0)
-        {
-            ScheduleNextRequest();
-        }
-    }
-
-    private void CheckResponse(Request request, SessionRequestId requestId, in CommandResult result)
-    {
-        if (result.Status is CommandStatus.SessionWindowExceeded or CommandStatus.ResponseDiscarded)
-        {
-            throw new InvariantViolationException(
-                nameof(ExactlyOnceChecker),
-                $"request {requestId.RequestNumber} of session {requestId.SessionId} returned {result.Status}"
-            );
-        }
-
-        if (result.ExceedsResponseQuota)
-        {
-            World.Counters.RequestsThrottled++;
-            return;
-        }
-
-        request.HasReceivedResult = true;
-        if (result.Status == CommandStatus.SessionNotFound)
-        {
-            OnSessionEvicted(request, requestId);
-            return;
-        }
-
-        if (result.ExceedsBudget)
-        {
-            return; // The command had no effect, and its result is not stored.
-        }
-
-        var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(requestId, result);
-        World.Checkers.LinearizabilityChecker.OnCommandCompleted(
-            request.AcknowledgedPositionAtStart,
-            execution.Position,
-            $"request {requestId.RequestNumber} of session {requestId.SessionId}"
-        );
-    }
-
-    /// <summary>Checks that a request with a single attempt could safely be repeated in a new session.</summary>
-    private void OnSessionEvicted(Request request, SessionRequestId requestId)
-    {
-        _isSessionEvicted = true;
-        World.Counters.RequestsInEvictedSessions++;
-        if (!World.Checkers.ExactlyOnceChecker.WasExecuted(requestId))
-        {
-            return;
-        }
-
-        World.Counters.ExecutedRequestsRetriedAfterEviction++;
-        if (request.AttemptCount == 1)
-        {
-            throw new InvariantViolationException(
-                nameof(ExactlyOnceChecker),
-                $"request {requestId.RequestNumber} of session {requestId.SessionId} took effect, although its only "
-                    + "attempt did not find the session"
-            );
-        }
-    }
-
-    private Command PickTopicCommand() =>
-        Random.Next(12) switch
-        {
-            0 when Random.NextBool(0.5) => GenerateRetentionUpdate(ShortLivedTopicName),
-            0 => new CreateTopicCommand(ShortLivedTopicName, PickRetention()),
-            1 => new DeleteTopicCommand(ShortLivedTopicName),
-            2 => GenerateRetentionUpdate(RetentionTopicName),
-            < 7 => ExpectOffsetEveryThirdTime(GeneratePublishCommand(ShortLivedTopicName)),
-            _ => ExpectOffsetEveryThirdTime(GeneratePublishCommand()),
-        };
-
-    /// <summary>
-    /// Makes a publish command conditional on the topic's current next offset, if the request number is a multiple of
-    /// three. The command is then rejected if another publish to the topic is applied first.
-    /// </summary>
-    private PublishCommand ExpectOffsetEveryThirdTime(PublishCommand publish) =>
-        _lastRequestNumber % 3 == 0
-            ? publish with
-            {
-                ExpectedOffset = World.Checkers.TopicOffsetChecker.GetNextOffset(publish.TopicName),
-            }
-            : publish;
-
-    private Command PickCommand()
+    private Func<SimulatedWrite> PickKindOfWrite()
     {
         if (ShouldPublishThisTime)
         {
-            return PickTopicCommand();
+            return PickKindOfTopicWrite();
         }
 
+        var name = PickSequenceName();
         var scratch = $"scratch-{ClientNumber}-{_scratchSequenceIndex}";
         switch (Random.Next(8))
         {
             case 0:
-                return new CreateSequenceCommand(scratch, Random.NextInRange(1, 1000), Random.NextInRange(1, 3));
+                return () =>
+                    CreateCall(
+                        new CreateSequenceCommand(scratch, Random.NextInRange(1, 1000), Random.NextInRange(1, 3))
+                    );
             case 1:
-                return new NextIdsCommand(scratch, PickIdCount(), CreateIfMissing: false);
+                return () => CreateWrite(new NextRequest { Name = scratch, MustExist = true });
             case 2:
                 _scratchSequenceIndex += Random.Next(2);
-                return new DeleteSequenceCommand(scratch, Purge: true);
+                return () => CreateCall(new DeleteSequenceCommand(scratch, Purge: true));
+            case 3:
+                return () => CreateWrite(new NextRequest { Name = name, Count = (uint)PickIdCount() });
+            case 4:
+                return () => CreateWrite(new NextRequest { Name = name });
             default:
-                return new NextIdsCommand(PickSequenceName(), PickIdCount());
+                return () => CreateWrite(PickKeyedRequest(name));
         }
     }
+
+    /// <summary>A used key gets no ID from a merged request, so the client has to send it again on its own.</summary>
+    private NextRequest PickKeyedRequest(string name) =>
+        Random.NextBool(0.15) && _completedKeyedRequests.FindLast(request => request.Name == name) is { } used
+            ? used
+            : new NextRequest { Name = name, IdempotencyKey = $"{ClientNumber}-{++_keyCount}" };
+
+    private Func<SimulatedWrite> PickKindOfTopicWrite() =>
+        Random.Next(12) switch
+        {
+            0 when Random.NextBool(0.5) => () => CreateCall(GenerateRetentionUpdate(ShortLivedTopicName)),
+            0 => () => CreateCall(new CreateTopicCommand(ShortLivedTopicName, PickRetention())),
+            1 => () => CreateCall(new DeleteTopicCommand(ShortLivedTopicName)),
+            2 => () => CreateCall(GenerateRetentionUpdate(RetentionTopicName)),
+            < 7 => () => CreatePublication(ShortLivedTopicName),
+            _ => () => CreatePublication(RetentionTopicName),
+        };
+
+    /// <summary>
+    /// Makes some publications conditional on the topic's current next offset. Such a request is rejected if another
+    /// publication to the topic is applied first.
+    /// </summary>
+    private SimulatedWrite CreatePublication(string topic)
+    {
+        var command = GeneratePublishCommand(topic);
+        var nextOffset = World.Checkers.TopicOffsetChecker.GetNextOffset(topic);
+        return CreateWrite(
+            ProtocolTranslator.ToRequest(Random.Next(4) == 0 ? command with { ExpectedOffset = nextOffset } : command)
+        );
+    }
+
+    /// <summary>The client needs to know only that such a write is a unary call in its session.</summary>
+    private SimulatedWrite CreateCall(Command command) => CreateWrite(new CreateSequenceRequest(), command);
+
+    private SimulatedWrite CreateWrite(IMessage payload, Command? command = null) =>
+        new(World, payload, command, timeout: 2 * PickRequestTimeout(), OnWriteEnded);
 }

@@ -40,7 +40,9 @@ internal sealed class LabExperiment
 
         ReplaceScheduledFaults(faults);
         World.StartCluster();
-        World.StartClients();
+
+        // Without the real client and its gRPC libraries, the page is much smaller.
+        World.StartClients(createRetryingClient: number => new IdempotencyKeyClient(World, number));
     }
 
     public SimulationWorld World { get; }
@@ -117,7 +119,6 @@ internal sealed class LabExperiment
             HasTopicClients = true,
             HasConsumers = false,
             HasRollingUpgrade = false,
-            HasIdleSessions = false,
             StressesDocumentKeys = false,
             FaultTheme = FaultTheme.FromName("all"),
         };

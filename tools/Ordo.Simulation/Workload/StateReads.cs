@@ -42,14 +42,6 @@ internal static class StateReads
             $"{state.Registers.Summarize(PickSequenceName(state, random))}"
         ),
         new("IAuditView.FindHistoryStartMs", (state, _) => $"{state.Audit.FindHistoryStartMs(state.ClusterTimeMs)}"),
-        new("IRegistersView.FindClosedPeriodsToRaise", (state, random) =>
-            JoinWithCommas(
-                state.Registers.FindClosedPeriodsToRaise(PickSequenceName(state, random), ["A-20261220-900"])
-            )
-        ),
-        new("IRegistersView.FindNumberToVoid", (state, random) =>
-            $"{state.Registers.FindNumberToVoid(new(PickSequenceName(state, random), "", "read", Id: 1))}"
-        ),
         new("IRegistersView.FindRegisterWithMostSeries", (state, _) =>
             $"{state.Registers.FindRegisterWithMostSeries()}"
         ),

@@ -52,6 +52,8 @@ internal sealed class SimulationCounters
     public long RegisterQuotaRejections;
     public long UserQuotaRejections;
     public long DiskBudgetRejections;
+    public long MergedKeyedRequests;
+    public long SilentMembersLeft;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;
     public long ExecutedRequestsRetriedAfterEviction;

@@ -114,9 +114,6 @@ internal sealed record SimulationProfile
 
     public long DiskBudgetBytes => SmallDiskBudgetBytes is { } small && !HasLockClients ? small : DiskBudget.MaxBytes;
 
-    /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
-    public bool HasIdleSessions { get; init; } = true;
-
     /// <summary>Whether document clients change the key retention, repeat old requests and trim a year.</summary>
     public bool StressesDocumentKeys { get; init; } = true;
 

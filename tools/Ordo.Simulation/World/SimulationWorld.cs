@@ -263,7 +263,9 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    public void StartClients()
+    public void StartClients() => StartClients(number => new SessionClient(this, number));
+
+    public void StartClients(Func<int, SimulatedClient> createRetryingClient)
     {
         for (var number = 1; number <= Profile.ClientCount; number++)
         {
@@ -271,7 +273,7 @@ internal sealed partial class SimulationWorld
             {
                 0 => new AtMostOnceClient(this, number),
                 1 => new IdempotencyKeyClient(this, number),
-                2 => new SessionClient(this, number),
+                2 => createRetryingClient(number),
                 _ => new SequenceReaderClient(this, number),
             };
             _clients.Add(client);

@@ -20,6 +20,8 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("recycled-record-accepted"),
         new("forwarded-again-without-origin"),
         new("published-again-after-a-retry"),
+        new("client-resends-in-new-session"),
+        new("client-regroups-write-in-doubt"),
         new("batch-shares-one-position", "locks"),
         new("trim-drops-retained-segment"),
         new("acknowledgment-undoes-move"),

@@ -24,17 +24,6 @@ internal static class SequenceOperations
         ToReply = (request, result) => SequenceMapper.ToNextResponse(request.Name, result),
     };
 
-    /// <summary>Only a stream carries this request. It has no rpc of its own.</summary>
-    public static readonly CommandOperation<NextForKeysRequest, NextForKeysResponse> NextForKeys = new()
-    {
-        ToCommand = request => new NextIdsForKeysCommand(request.Name, request.IdempotencyKeys, !request.MustExist),
-        ToReply = (_, result) =>
-        {
-            var ids = result.GetPayload<IdsForKeys>();
-            return new NextForKeysResponse { IssuedKeys = ids.IssuedKeys, First = ids.FirstId, Step = ids.Step };
-        },
-    };
-
     public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
     {
         Validate = ValidateCreation,

@@ -467,7 +467,8 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             Message.Items.Count == MaxItemsPerReplyFrame || FormattedChars > MaxFormattedCharsPerReplyFrame;
     }
 
-    private sealed class ReplyCallback(RequestStream owner, StreamRequest[] requests, bool hasSession) : ICommandCallback
+    private sealed class ReplyCallback(RequestStream owner, StreamRequest[] requests, bool hasSession)
+        : ICommandCallback
     {
         public void OnCompleted(in CommandResult result, ulong position)
         {

@@ -19,6 +19,22 @@ internal abstract class StreamRequest(RequestItem item, Command command)
     /// <summary>The memory of the longest formatted number, as a string and on the wire.</summary>
     private const int BytesPerNumber = 400;
 
+    /// <summary>Only a stream carries this request. It has no rpc of its own.</summary>
+    private static readonly CommandOperation<NextForKeysRequest, NextForKeysResponse> NextForKeys = new()
+    {
+        ToCommand = request => new NextIdsForKeysCommand(request.Name, request.IdempotencyKeys, !request.MustExist),
+        ToReply = (_, result) =>
+        {
+            var ids = result.GetPayload<IdsForKeys>();
+            return new NextForKeysResponse
+            {
+                IssuedKeys = ids.IssuedKeys,
+                First = ids.FirstId,
+                Step = ids.Step,
+            };
+        },
+    };
+
     public ulong Number { get; } = item.RequestNumber;
 
     public ulong Nonce { get; } = item.Nonce;
@@ -37,7 +53,7 @@ internal abstract class StreamRequest(RequestItem item, Command command)
             { Next: { } next } => Create(item, next, next.Fence, SequenceOperations.Next, static reply =>
                 new() { Next = reply }
             ),
-            { NextForKeys: { } keyed } => Create(item, keyed, fence: null, SequenceOperations.NextForKeys, static reply =>
+            { NextForKeys: { } keyed } => Create(item, keyed, fence: null, NextForKeys, static reply =>
                 new() { NextForKeys = reply }
             ),
             { Publish: { } publish } => Create(item, publish, publish.Fence, MessageOperations.Publish, static reply =>

@@ -21,18 +21,6 @@ public interface IRegistersView
     (string Format, string? LastNumber)? Summarize(string name);
 
     /// <summary>
-    /// Returns the number that a void refers to, and the name of its period if that is closed. Returns null if there is
-    /// no such number.
-    /// </summary>
-    /// <exception cref="HistoryReadException">The history is damaged.</exception>
-    (string Number, string? ClosedPeriod)? FindNumberToVoid(VoidNumberCommand command);
-
-    /// <summary>
-    /// Returns the closed periods whose counters an advance or a resume with these numbers would raise.
-    /// </summary>
-    IReadOnlyList<string> FindClosedPeriodsToRaise(string name, IReadOnlyList<string> numbers);
-
-    /// <summary>
     /// Returns the number or the rejection that an <see cref="IssueNumbersCommand"/> for one number would get now.
     /// Quotas are not checked. The arguments must be valid for that command.
     /// </summary>

@@ -100,6 +100,11 @@ internal sealed partial class RegisterTable
         return (register.FormatRows[^1].FormatPattern, lastNumber);
     }
 
+    /// <summary>
+    /// Returns the number that a void refers to, and the name of its period if that is closed. Returns null if there is
+    /// no such number.
+    /// </summary>
+    /// <exception cref="HistoryReadException">The history is damaged.</exception>
     public (string Number, string? ClosedPeriod)? FindNumberToVoid(VoidNumberCommand command)
     {
         if (

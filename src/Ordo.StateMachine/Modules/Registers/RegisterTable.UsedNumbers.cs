@@ -35,6 +35,9 @@ internal sealed partial class RegisterTable
             : _sequences.PreviewResume(sequence, command.Evidence, earlierSeries);
     }
 
+    /// <summary>
+    /// Returns the closed periods whose counters an advance or a resume with these numbers would raise.
+    /// </summary>
     public IReadOnlyList<string> FindClosedPeriodsToRaise(string name, IReadOnlyList<string> numbers)
     {
         if (_sequences.Find(name)?.NumberRegister is not { } register)
