@@ -237,9 +237,9 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
             return;
         }
 
+        WriteInvoker.Close();
         await _closingTokenSource.CancelAsync().ConfigureAwait(false);
         Leases.MarkAllLost();
-        WriteInvoker.Close();
         await ReleaseResourcesAsync().ConfigureAwait(false);
     }
 
@@ -255,9 +255,9 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
             return;
         }
 
+        WriteInvoker.Close();
         _closingTokenSource.Cancel();
         Leases.MarkAllLost();
-        WriteInvoker.Close();
 
         // Unlike the task itself, the result of WhenAny never throws.
         var released = Task.WhenAny(DetachedExecutionContext.RunAsync(ReleaseResourcesAsync));

@@ -9,7 +9,9 @@ namespace Ordo.Client.Connections;
 // a proxy.
 internal sealed partial class MemberConnectionManager
 {
-    /// <summary>A client looks for the leader only after this many reply frames, so it never polls when idle.</summary>
+    /// <summary>
+    /// A client looks for the leader only after this many replies to writes, so it never polls when idle.
+    /// </summary>
     public const int FramesPerLeaderCheck = 100;
 
     private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromSeconds(1);
@@ -65,13 +67,13 @@ internal sealed partial class MemberConnectionManager
             {
                 if (_inquiries.GetValueOrDefault(address) is null or { IsCompleted: true })
                 {
-                    _inquiries[address] = DetachedExecutionContext.RunAsync(() => LeaveIfLeftAsync(silent, address));
+                    _inquiries[address] = DetachedExecutionContext.RunAsync(() => InquireAsync(silent, address));
                 }
             }
         }
     }
 
-    private async Task LeaveIfLeftAsync(MemberConnection silent, Uri address)
+    private async Task InquireAsync(MemberConnection silent, Uri address)
     {
         var other = await TryGetStatusAsync(address).ConfigureAwait(false);
         if (other is null || !SilentMemberRule.HasClusterLeft(silent.MemberId, other.Status))
@@ -84,6 +86,7 @@ internal sealed partial class MemberConnectionManager
             LogLeftSilentMember(FormatAddress(address), silent.MemberId);
         }
 
+        // Calls can also be waiting on a connection from which the client has already moved.
         silent.Channel.Interrupt();
     }
 

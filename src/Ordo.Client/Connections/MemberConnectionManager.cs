@@ -55,7 +55,17 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     public string? ClusterId => _clusterId;
 
     /// <summary>Why the last connection failed. This text is included in timeout errors.</summary>
-    public string LastFailureMessage { get; private set; } = "The first attempt to connect has not completed.";
+    public string LastFailureMessage
+    {
+        get =>
+            field
+            ?? (
+                _currentConnection is null
+                    ? "The first attempt to connect has not completed."
+                    : "The member has not answered earlier requests yet."
+            );
+        private set;
+    }
 
     /// <summary>The members whose latest connection attempt failed, and why.</summary>
     public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures => _connectFailures.ToArray().ToDictionary();

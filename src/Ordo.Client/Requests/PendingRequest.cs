@@ -13,7 +13,10 @@ internal abstract class PendingRequest
     /// <summary>The encoded size of the payload.</summary>
     public int PayloadBytes { get; private set; }
 
-    /// <summary>Makes one attempt of the write as a unary call. It is null for a streamed write.</summary>
+    /// <summary>
+    /// Makes one attempt of the write as a unary call. It is null for a streamed write, and for the creation of the
+    /// session.
+    /// </summary>
     public Connections.CallAttempt<IMessage>? UnaryCall { get; set; }
 
     public TimeSpan Timeout { get; private set; }
@@ -88,7 +91,21 @@ internal abstract class PendingRequest
         && RequestMerger.CanJoin(Payload, count, other.Payload);
 
     /// <summary>Stores this request's part of a successful reply, without resuming the caller.</summary>
-    public abstract void StoreResult(IMessage reply);
+    /// <returns>The caller's error if the reply is malformed, and otherwise null.</returns>
+    public Exception? TryStoreResult(IMessage reply)
+    {
+        try
+        {
+            StoreResult(reply);
+            return null;
+        }
+#pragma warning disable CA1031 // The caller receives the exception, and the other writes of the frame are unaffected.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            return new OrdoOutcomeUnknownException("The request was executed, but its result is unreadable.", failure);
+        }
+    }
 
     /// <summary>Resumes the caller with the failure, or with the stored result if there is none.</summary>
     public abstract void Complete(Exception? failure);
@@ -98,6 +115,8 @@ internal abstract class PendingRequest
     /// <see cref="Complete"/> must no longer resume the caller.
     /// </summary>
     public virtual Exception DetachCaller() => new OperationCanceledException(CancellationToken);
+
+    protected abstract void StoreResult(IMessage reply);
 
     protected void Initialize(IMessage payload, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -55,7 +55,7 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
         }
     }
 
-    public override void StoreResult(IMessage reply) => _result = _readResult(reply, IndexInGroup);
+    protected override void StoreResult(IMessage reply) => _result = _readResult(reply, IndexInGroup);
 
     public override void Complete(Exception? failure)
     {

@@ -24,10 +24,11 @@ internal sealed partial class WriteInvoker
                 static (member, request, call) => member.Locks.AcquireLockAsync(request, call),
                 acquire
             ),
-            _ => Bind(
+            CreateSessionRequest create => Bind(
                 static (member, request, call) => member.Sessions.CreateSessionAsync(request, call),
-                (CreateSessionRequest)payload
+                create
             ),
+            _ => throw new UnreachableException($"A {payload.GetType().Name} needs a client session."),
         };
 
     private static CallAttempt<IMessage> Bind<TRequest, TReply>(UnaryRpc<TRequest, TReply> method, TRequest payload)

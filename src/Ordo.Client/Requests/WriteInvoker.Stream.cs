@@ -23,7 +23,7 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
         {
             await RunStreamAsync(connection, interrupted).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // After any failure, even a bug, a new stream can safely send the requests again.
+#pragma warning disable CA1031 // Whatever has ended this stream, a new stream can safely send the requests again.
         catch (Exception exception)
 #pragma warning restore CA1031
         {

@@ -75,20 +75,22 @@ internal sealed partial class WriteInvoker
     /// <summary>Starts a write. Any failure is reported through the request's task.</summary>
     public void Submit<TResult>(PendingRequest<TResult> request)
     {
+        // Once the machine has the request, it can complete and return to the pool at any moment.
+        request.RegisterCancellation(this);
         Exception? error = _connections.SwitchedOffError;
-        if (request.CancellationToken.IsCancellationRequested)
-        {
-            error = new OperationCanceledException(
-                "The call was canceled before its request was sent. Nothing was changed in the cluster.",
-                request.CancellationToken
-            );
-        }
-
         var now = Now;
         bool mustStartSending;
         bool hasSingleCaller;
         lock (_lock)
         {
+            if (request.CancellationToken.IsCancellationRequested && !_machine.IsClosed)
+            {
+                error = new OperationCanceledException(
+                    "The call was canceled before its request was sent. Nothing was changed in the cluster.",
+                    request.CancellationToken
+                );
+            }
+
             error ??= _machine.Submit(request, now);
             mustStartSending = StartLoops();
             hasSingleCaller = _machine.HasSingleCaller;
@@ -99,11 +101,7 @@ internal sealed partial class WriteInvoker
             StartSendLoop(runInline: hasSingleCaller);
         }
 
-        if (error is null)
-        {
-            request.RegisterCancellation(this);
-        }
-        else
+        if (error is not null)
         {
             request.Complete(error);
         }
@@ -117,12 +115,17 @@ internal sealed partial class WriteInvoker
         return error;
     }
 
-    /// <summary>Fails the pending writes, and accepts no new ones. The closing token must be canceled.</summary>
-    public void Close()
-    {
-        Step(static machine => machine.Close());
-        _timer.Dispose();
-    }
+    /// <summary>Fails the pending writes, and accepts no new ones.</summary>
+    /// <remarks>
+    /// Cancel the closing token afterward, which aborts the calls in flight. In the opposite order, the machine would
+    /// blame the member for those calls, and close the connection that is still needed to delete the session.
+    /// </remarks>
+    public void Close() =>
+        Step(machine =>
+        {
+            machine.Close();
+            _timer.Dispose();
+        });
 
     /// <summary>Runs a function under the lock.</summary>
     public T Locked<T>(Func<WriteMachine<MemberConnection>, T> query)
@@ -152,7 +155,7 @@ internal sealed partial class WriteInvoker
     {
         try
         {
-            // Close failed connections before any loop starts, so that no retry is sent over one of them.
+            // Close the failed connections first, so that a loop which starts below chooses another member.
             UpdateConnections(effects);
             bool mustStartSending;
             lock (_lock)
@@ -228,7 +231,7 @@ internal sealed partial class WriteInvoker
         {
             var now = Now;
             machine.Tick(now, _connections.LastFailureMessage);
-            if (!machine.IsBusy && !_closing.IsCancellationRequested)
+            if (!machine.IsBusy && !machine.IsClosed)
             {
                 _isTicking = false;
                 _timer.Change(machine.AcknowledgeAt - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -116,7 +116,10 @@ internal sealed partial class WriteMachine<TConnection>
         {
             HandleError(request, failure.ErrorCode, failure.Message, rejection);
             RecordProgress(request is { HasSession: true, IsPending: false } ? 1 : 0);
-            RecordEvidence(call.Connection, GetEvidence(failure.ErrorCode ?? OrdoErrorCode.Invalid));
+            RecordEvidence(
+                call.Connection,
+                failure.ErrorCode is null ? MemberEvidence.None : GetEvidence(failure.ErrorCode)
+            );
         }
 
         Advance();
@@ -171,8 +174,7 @@ internal sealed partial class WriteMachine<TConnection>
         }
         else
         {
-            request.StoreResult(reply);
-            _effects.EndedWrites.Add((request, null));
+            _effects.EndedWrites.Add((request, request.TryStoreResult(reply)));
         }
 
         End(request);
@@ -216,9 +218,10 @@ internal sealed partial class WriteMachine<TConnection>
             request.HasRetriedWithNewToken = true;
             Retry(request, withBackoff: false);
         }
-        else if (rejection is null || (request.HasSession && request.Outcome.MayHaveTakenEffect))
+        else if (rejection is null || request is { Kind: WriteKind.Streamed, Outcome.IsInDoubt: true })
         {
-            // A write that is in doubt is retried even after a rejection, because its session may have the result.
+            // A streamed write that is in doubt is retried even after a rejection, because its session may have a
+            // number that would otherwise be lost. A call gives up, so that it does not hold up the window.
             Retry(request, withBackoff: true);
         }
         else
@@ -227,7 +230,7 @@ internal sealed partial class WriteMachine<TConnection>
         }
 
         // A call that was in flight when the client closed must not wait for a new session or for the end of a pause.
-        if (_isClosed && request.IsPending)
+        if (IsClosed && request.IsPending)
         {
             Fail(request, CreateClosedError());
         }
@@ -238,7 +241,7 @@ internal sealed partial class WriteMachine<TConnection>
     {
         // If the write had little time left, its timeout says nothing about the member.
         var hadLittleTime = call.Request.Deadline - call.SentAt <= settings.StallTimeout;
-        if (!_isClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
+        if (!IsClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
         {
             _effects.FailedConnections.Add((call.Connection, failure.Message));
         }
@@ -260,7 +263,7 @@ internal sealed partial class WriteMachine<TConnection>
     private void Retry(PendingRequest request, bool withBackoff)
     {
         var remaining = request.Deadline - _now;
-        if (_isClosed)
+        if (IsClosed)
         {
             Fail(request, CreateClosedError());
         }

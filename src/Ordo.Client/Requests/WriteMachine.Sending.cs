@@ -31,7 +31,7 @@ internal sealed partial class WriteMachine<TConnection>
     public bool HasFrameToSend =>
         _nextNumberToSend < EndOfSendableNumbers && _streamConnection is not null && !_mustReplaceStream;
 
-    public bool HasCallToSend => !_isClosed && (_dueCalls.Count > 0 || IsSessionCallDue);
+    public bool HasCallToSend => !IsClosed && (_dueCalls.Count > 0 || IsSessionCallDue);
 
     /// <summary>
     /// Whether there seems to be a single caller. If the last frame of replies has completed several writes, more

@@ -88,7 +88,7 @@ internal sealed partial class WriteMachine<TConnection>
     /// </remarks>
     private void AcknowledgeIfIdle()
     {
-        if (SessionId == 0 || _isClosed)
+        if (SessionId == 0 || IsClosed)
         {
             AcknowledgeAt = null;
         }
@@ -115,7 +115,7 @@ internal sealed partial class WriteMachine<TConnection>
             IsPending = true;
         }
 
-        public override void StoreResult(IMessage reply) => throw new NotSupportedException();
+        protected override void StoreResult(IMessage reply) => throw new NotSupportedException();
 
         public override void Complete(Exception? failure) => throw new NotSupportedException();
     }

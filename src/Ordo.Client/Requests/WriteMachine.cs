@@ -52,18 +52,19 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     private WriteEffects<TConnection> _effects = new();
     private TimeSpan _now;
     private string _lastConnectionError = "";
-    private bool _isClosed;
+
+    public bool IsClosed { get; private set; }
 
     /// <summary>How many writes have not ended yet.</summary>
     public int PendingCount { get; private set; }
 
     /// <summary>Whether the driver must keep calling <see cref="Tick"/>.</summary>
-    public bool IsBusy => !_isClosed && (PendingCount > 0 || _unansweredItemCount > 0);
+    public bool IsBusy => !IsClosed && (PendingCount > 0 || _unansweredItemCount > 0);
 
     /// <summary>Adds a write. Returns an error instead if the machine is closed or has too many writes.</summary>
     public Exception? Submit(PendingRequest request, TimeSpan now)
     {
-        if (_isClosed)
+        if (IsClosed)
         {
             return new ObjectDisposedException(typeof(OrdoClient).FullName);
         }
@@ -159,14 +160,17 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     /// </param>
     public void OnNoUsableMember(OrdoException error, bool isPermanent)
     {
-        FailWhere(request => isPermanent || !request.Outcome.MayHaveTakenEffect ? error : null);
+        // An open stream can still bring replies, for example while an embedded member is stopping.
+        FailWhere(request =>
+            !request.Outcome.IsAwaitingReply && (isPermanent || !request.Outcome.IsInDoubt) ? error : null
+        );
         Advance();
     }
 
     /// <summary>Fails the pending writes, and accepts no new ones. The driver must abort the calls in flight.</summary>
     public void Close()
     {
-        _isClosed = true;
+        IsClosed = true;
         FailWhere(_ => CreateClosedError());
     }
 
@@ -261,12 +265,22 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
             }
         }
 
-        // These lists can be long, and are ordered by age. The search ends at the first request that does not fail.
+        // The session call may be at the front of the backlog. Apart from that, these lists are ordered by age. They
+        // can be long, so the search ends at the first request that does not fail.
         foreach (var list in (LinkedList<PendingRequest>[])[_backlog, _queuedSessionCalls])
         {
-            while (list.First?.Value is { } request && getCause(request) is { } cause)
+            for (var node = list.First; node is not null; )
             {
-                Fail(request, cause);
+                var request = node.Value;
+                node = node.Next;
+                if (getCause(request) is { } cause)
+                {
+                    Fail(request, cause);
+                }
+                else if (request != _sessionCall)
+                {
+                    break;
+                }
             }
         }
     }

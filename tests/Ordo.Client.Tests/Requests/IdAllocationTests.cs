@@ -27,6 +27,24 @@ public sealed class IdAllocationTests
     }
 
     [Fact]
+    public async Task Disposal_during_a_unary_write_still_closes_the_session()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var received = new TaskCompletionSource();
+        harness.FakeMembers[0].BeforeUnaryCallHook = method =>
+            method == "CreateSequence" && received.TrySetResult()
+                ? new TaskCompletionSource().Task
+                : Task.CompletedTask;
+        var call = harness.Client.GetSequence("orders").CreateAsync();
+        await received.Task;
+
+        await harness.Client.DisposeAsync();
+
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        Assert.Equal(0, harness.Cluster.OpenSessionCount);
+    }
+
+    [Fact]
     public async Task Disposal_closes_the_session_and_fails_pending_calls()
     {
         await using var harness = await ClientHarness.StartAsync();

@@ -88,9 +88,6 @@ public sealed class OutcomeUnknownTests
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
             : rejection;
         var call = harness.Client.GetSequence("orders").CreateAsync();
-        await harness.Client.SkipBackoffsAsync(Wait.UntilTrueAsync(() => Volatile.Read(ref calls) > 2));
-
-        harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.SkipBackoffsAsync(call));
     }
 

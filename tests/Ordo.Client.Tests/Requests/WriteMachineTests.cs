@@ -39,7 +39,6 @@ public sealed class WriteMachineTests
             { "forbidden", "rejected", 1 },
             { "lost sequence-not-found", "rejected", 1 },
             { "lost forbidden", "unknown", 1 },
-            { "lost forbidden ok", "ok", 1 },
             { "response-quota-exceeded ok", "ok", 1 },
             { "response-quota-exceeded", "unavailable", 1 },
             { "unauthenticated ok", "ok", 1 },
@@ -91,6 +90,41 @@ public sealed class WriteMachineTests
     {
         Run(isStreamed ? new NextRequest() : new CreateSequenceRequest(), "lost unavailable outcome-unknown lost ok");
         Assert.Single(_identities);
+    }
+
+    [Fact]
+    public void Only_a_streamed_write_in_doubt_outlasts_a_rejection()
+    {
+        Assert.Equal("ok", Run(new NextRequest(), "lost forbidden ok"));
+        Assert.Equal("unknown", Run(new CreateSequenceRequest(), "lost forbidden ok"));
+    }
+
+    [Fact]
+    public void Open_stream_still_delivers_its_replies_after_a_permanent_error()
+    {
+        Run(new NextRequest(), "ok");
+        var (next, call) = (Submit(new NextRequest()), Submit(new DeleteLeaseRequest()));
+        var frame = _machine.TakeFrame(_now, out _)!;
+
+        _machine.OnNoUsableMember(new OrdoUnavailableException("Stopping."), isPermanent: true);
+        Answer(frame, "ok");
+        Tick();
+
+        Assert.Equal(("ok", "unavailable"), (next.Result, call.Result));
+    }
+
+    [Fact]
+    public void Backlog_expires_behind_a_younger_call()
+    {
+        var burst = Enumerable.Range(0, 3 * RequestWindow.Capacity).Select(_ => Submit(new NextRequest())).ToList();
+        _now += CallTimeout / 2;
+        var call = Submit(new CreateSequenceRequest());
+        _now += CallTimeout / 2;
+
+        Tick();
+
+        Assert.All(burst, write => Assert.Equal("unavailable", write.Result));
+        Assert.Null(call.Result);
     }
 
     [Fact]
@@ -286,7 +320,7 @@ public sealed class WriteMachineTests
 
         public string? Result { get; private set; }
 
-        public override void StoreResult(IMessage reply) { }
+        protected override void StoreResult(IMessage reply) { }
 
         public override void Complete(Exception? failure)
         {

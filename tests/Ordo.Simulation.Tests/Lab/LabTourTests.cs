@@ -66,11 +66,11 @@ public sealed class LabTourTests
     [Fact]
     public void Retry_on_another_member_returns_the_stored_id()
     {
-        var experiment = new LabExperiment(293, 3, new ManualFault(SecondsToInstant(2), "kill-3"));
+        var experiment = new LabExperiment(926, 3, new ManualFault(SecondsToInstant(2), "kill-3"));
         var responses = new List<string>();
         experiment.World.Observer.CommandAttemptEnded = (attempt, outcome, result) =>
         {
-            if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "5-4" })
+            if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "10-3" })
             {
                 responses.Add(
                     $"{attempt.TargetHost.MemberId}: {(outcome == AttemptOutcome.Completed ? $"{result.Ids.FirstId}, again: {result.IsReplayed}" : outcome)}"
@@ -78,7 +78,7 @@ public sealed class LabTourTests
             }
         };
         experiment.RunUntil(SecondsToInstant(2.2));
-        Assert.Equal(["3: Unknown", "2: 16, again: True"], responses);
+        Assert.Equal(["3: Unknown", "2: 10, again: True"], responses);
     }
 
     private static Instant SecondsToInstant(double seconds) => new((long)Math.Round(seconds * 1e6));

@@ -41,7 +41,7 @@ internal sealed class SimulatedWrite : PendingRequest
     public void RecordAttempt(SessionRequestId id) =>
         _attempts.Add((id with { LowestPendingRequestNumber = 0 }, IndexInGroup ?? 0));
 
-    public override void StoreResult(IMessage reply) =>
+    protected override void StoreResult(IMessage reply) =>
         _received = Payload switch
         {
             NextRequest => RequestMerger.ReadIds(reply, IndexInGroup).First,

@@ -13,6 +13,7 @@ namespace Ordo.Simulation;
 /// Runs the real client's <see cref="WriteMachine{TConnection}"/> over simulated connections, as
 /// <see cref="WriteInvoker"/> does over gRPC. It makes no decision about a write.
 /// </summary>
+/// <remarks>Cancellation, tokens, TLS errors and the move to the leader are left to the client's own tests.</remarks>
 internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom random, Func<SimulatedHost> pickHost)
 {
     /// <summary>How often a connection breaks just before a reply would have arrived.</summary>

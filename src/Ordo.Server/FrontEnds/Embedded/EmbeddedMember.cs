@@ -103,7 +103,7 @@ internal sealed partial class EmbeddedMember(
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        // Stop the client from opening new sessions, and close its existing ones. A session that is not closed stays in
+        // Stop the client from opening a new session, and close its existing one. A session that is not closed stays in
         // the cluster for up to a day.
         Transport.BeginShutdown("The member in this process is stopping or has stopped.");
         if (_client is { } client)

@@ -73,7 +73,7 @@ internal sealed class InProcessTransport : IClientTransport
     /// <summary>
     /// Makes the client fail its calls instead of retrying them. Only the first shutdown reason appears in the errors.
     /// </summary>
-    /// <remarks>An open connection keeps working, so that the client can still close its sessions.</remarks>
+    /// <remarks>An open connection keeps working, so that the client can still close its session.</remarks>
     public void BeginShutdown(string reason) => Interlocked.CompareExchange(ref _shutdownReason, reason, null);
 
     /// <summary>
