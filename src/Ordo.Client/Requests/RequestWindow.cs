@@ -17,7 +17,6 @@ internal sealed class RequestWindow
     private const int MaxPayloadBytes = 4 * 1024 * 1024;
 
     private readonly PendingRequest?[] _requests = new PendingRequest?[Capacity];
-    private int _payloadBytes;
 
     /// <summary>
     /// The request number of the oldest pending request, or <see cref="NextRequestNumber"/> if the window is empty.
@@ -26,8 +25,9 @@ internal sealed class RequestWindow
 
     public ulong NextRequestNumber { get; private set; } = 1;
     public int Count { get; private set; }
+    public int PayloadBytes { get; private set; }
     public bool HasCapacity =>
-        NextRequestNumber - LowestPendingRequestNumber < Capacity && _payloadBytes < MaxPayloadBytes;
+        NextRequestNumber - LowestPendingRequestNumber < Capacity && PayloadBytes < MaxPayloadBytes;
 
     /// <summary>Adds a request and assigns it the next request number.</summary>
     public void Add(PendingRequest request)
@@ -41,7 +41,7 @@ internal sealed class RequestWindow
         _requests[NextRequestNumber % Capacity] = request;
         NextRequestNumber++;
         Count++;
-        _payloadBytes += request.PayloadBytes;
+        PayloadBytes += request.PayloadBytes;
     }
 
     /// <summary>Returns the pending request with this number, or null.</summary>
@@ -84,7 +84,7 @@ internal sealed class RequestWindow
 
         _requests[request.RequestNumber % Capacity] = null;
         Count--;
-        _payloadBytes -= request.PayloadBytes;
+        PayloadBytes -= request.PayloadBytes;
         while (
             LowestPendingRequestNumber < NextRequestNumber && _requests[LowestPendingRequestNumber % Capacity] is null
         )

@@ -8,6 +8,9 @@ internal sealed partial class WriteMachine<TConnection>
     /// <summary>Each failover without a success doubles the wait before the next, from 100 ms up to 1.6 s.</summary>
     private const int MaxFailoverDoublings = 4;
 
+    /// <summary>The slowest upload that does not look like a stall, which is about 1 Mbit/s.</summary>
+    private const int MinUploadBytesPerSecond = 128 * 1024;
+
     private FailureStreak _failures;
     private TConnection? _failingConnection;
     private int _failoverCountSinceSuccess;
@@ -78,7 +81,7 @@ internal sealed partial class WriteMachine<TConnection>
         {
             var silence = _now - _streamSilentSince;
             waits = waits.Append((_streamConnection!, silence));
-            if (silence >= settings.StallTimeout)
+            if (silence >= GetStallTimeout(_window.PayloadBytes))
             {
                 _effects.FailedConnections.Add((_streamConnection!, "The member has stopped responding."));
             }
@@ -95,5 +98,16 @@ internal sealed partial class WriteMachine<TConnection>
             _effects.SilentConnections.AddRange(silent.Select(wait => wait.Connection).Distinct());
             _nextInquiryAt = _now + SilentMemberRule.GetInquiryInterval(silent.Min(wait => wait.Silence));
         }
+    }
+
+    /// <summary>Returns how long a member may be silent while the client is sending this much to it.</summary>
+    /// <remarks>
+    /// A member has nothing to say until a request has arrived completely. It then replies to that request, so the
+    /// allowance never has to cover more than the largest one.
+    /// </remarks>
+    private TimeSpan GetStallTimeout(int pendingBytes)
+    {
+        var uploadSeconds = Math.Min(pendingBytes, ProtocolLimits.MaxRequestBytes) / MinUploadBytesPerSecond;
+        return settings.StallTimeout + TimeSpan.FromSeconds(uploadSeconds);
     }
 }

@@ -240,7 +240,7 @@ internal sealed partial class WriteMachine<TConnection>
     private void HandleLostCall(WriteCall<TConnection> call, MemberCallException failure)
     {
         // If the write had little time left, its timeout says nothing about the member.
-        var hadLittleTime = call.Request.Deadline - call.SentAt <= settings.StallTimeout;
+        var hadLittleTime = call.Request.Deadline - call.SentAt <= GetStallTimeout(call.Request.PayloadBytes);
         if (!IsClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
         {
             _effects.FailedConnections.Add((call.Connection, failure.Message));

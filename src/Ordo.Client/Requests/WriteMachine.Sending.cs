@@ -132,8 +132,8 @@ internal sealed partial class WriteMachine<TConnection>
 
         // A write that cannot be resent to another member waits for as long as its member is alive.
         var remaining = TimeSpan.FromTicks(Math.Max(0, (UpdateDeadline(request) - now).Ticks));
-        var endsAtDeadline = request.Kind == WriteKind.Unrepeatable || remaining <= settings.StallTimeout;
-        var timeout = endsAtDeadline ? remaining : settings.StallTimeout;
+        var stallTimeout = GetStallTimeout(request.PayloadBytes);
+        var timeout = request.Kind == WriteKind.Unrepeatable || remaining < stallTimeout ? remaining : stallTimeout;
         var call = new WriteCall<TConnection>(request, session, connection, now, timeout, IsRetry: request.WasSent);
         RecordAttempt(request);
         _callsInFlight.Add(request, call);

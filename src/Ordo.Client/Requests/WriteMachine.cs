@@ -93,6 +93,7 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
                 request.Node = _backlog.AddLast(request);
                 break;
             case WriteKind.SessionCall:
+                request.IsHeldBack = _sessionCall is not null;
                 request.Node = _queuedSessionCalls.AddLast(request);
                 break;
             default:

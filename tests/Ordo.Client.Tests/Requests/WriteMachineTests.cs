@@ -176,6 +176,39 @@ public sealed class WriteMachineTests
     }
 
     [Fact]
+    public void Large_write_gets_time_for_its_upload()
+    {
+        Run(new NextRequest(), "ok");
+        var data = ByteString.CopyFrom(new byte[512 * 1024]);
+        Submit(new PublishRequest { Messages = { new Protocol.V1.NewMessage { Data = data } } });
+        Assert.NotNull(_machine.TakeFrame(_now, out _));
+        var sentAt = _now;
+        while (_leftMembers.Count == 0)
+        {
+            Tick();
+        }
+
+        Assert.InRange((_now - sentAt).TotalMilliseconds, 6000, 6020);
+        Submit(new UpdateNodeRequest { Data = data });
+        Assert.Equal(TimeSpan.FromSeconds(6), _machine.TakeCall("a", _now)!.Timeout);
+    }
+
+    [Fact]
+    public void Queued_calls_do_not_time_out_while_earlier_ones_complete()
+    {
+        Run(new NextRequest(), "ok");
+        var calls = Enumerable.Range(0, 30).Select(_ => Submit(new CreateSequenceRequest())).ToList();
+        while (_machine.TakeCall("a", _now) is { } call)
+        {
+            _now += TimeSpan.FromSeconds(1);
+            Answer(call, "ok");
+            Tick();
+        }
+
+        Assert.All(calls, call => Assert.Equal("ok", call.Result));
+    }
+
+    [Fact]
     public void Calls_in_the_session_are_sent_one_at_a_time_and_do_not_delay_the_stream()
     {
         Run(new NextRequest(), "ok");
