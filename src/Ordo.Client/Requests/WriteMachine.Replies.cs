@@ -218,10 +218,8 @@ internal sealed partial class WriteMachine<TConnection>
             request.HasRetriedWithNewToken = true;
             Retry(request, withBackoff: false);
         }
-        else if (rejection is null || request is { Kind: WriteKind.Streamed, Outcome.IsInDoubt: true })
+        else if (rejection is null || MayResolveDoubt(request, code))
         {
-            // A streamed write that is in doubt is retried even after a rejection, because its session may have a
-            // number that would otherwise be lost. A call gives up, so that it does not hold up the window.
             Retry(request, withBackoff: true);
         }
         else
@@ -235,6 +233,19 @@ internal sealed partial class WriteMachine<TConnection>
             Fail(request, CreateClosedError());
         }
     }
+
+    /// <summary>
+    /// Returns whether a rejected write is sent again, because an earlier attempt may have succeeded.
+    /// </summary>
+    /// <remarks>
+    /// A rejection that a session would not store, such as one for low disk space, can pass. A later attempt then finds
+    /// the earlier result, which may be a number that would otherwise be lost. A unary call in the session gives up
+    /// instead, because it would hold up the window and thus all requests for IDs.
+    /// </remarks>
+    private static bool MayResolveDoubt(PendingRequest request, OrdoErrorCode? rejection) =>
+        request is { Outcome.IsInDoubt: true, Kind: WriteKind.Streamed or WriteKind.Idempotent }
+        && rejection is { } code
+        && !ErrorTable.Get(code).IsStoredInSession;
 
     /// <summary>Handles a unary call that has ended without an answer from the member.</summary>
     private void HandleLostCall(WriteCall<TConnection> call, MemberCallException failure)

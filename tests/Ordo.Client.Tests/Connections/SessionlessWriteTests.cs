@@ -59,9 +59,12 @@ public sealed class SessionlessWriteTests
     }
 
     [Fact]
-    public async Task Rejection_after_an_unknown_outcome_is_reported_as_unknown()
+    public async Task Final_rejection_after_an_unknown_outcome_is_reported_as_unknown()
     {
-        await using var harness = await StartAsync(Unknown, Rejected);
+        await using var harness = await StartAsync(
+            Unknown,
+            FakeCluster.CreateRpcException(OrdoErrorCode.SequenceDeleted)
+        );
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
             harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").NextAsync("key"))
         );

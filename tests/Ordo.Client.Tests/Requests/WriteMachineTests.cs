@@ -68,6 +68,7 @@ public sealed class WriteMachineTests
     [InlineData("outcome-unknown ok", "ok", "unknown", "ok")]
     [InlineData("lost unavailable", "unknown", "unknown", "unavailable")]
     [InlineData("lost sequence-not-found", "unknown", "unknown", "rejected")]
+    [InlineData("lost disk-space-low ok", "ok", "unknown", "rejected")]
     [InlineData("unsent", "unavailable", "unavailable", "unavailable")]
     public void Write_without_a_session_is_resent_only_if_that_is_safe(
         string script,
@@ -93,7 +94,7 @@ public sealed class WriteMachineTests
     }
 
     [Fact]
-    public void Only_a_streamed_write_in_doubt_outlasts_a_rejection()
+    public void Call_in_doubt_does_not_hold_up_the_window_after_a_rejection()
     {
         Assert.Equal("ok", Run(new NextRequest(), "lost forbidden ok"));
         Assert.Equal("unknown", Run(new CreateSequenceRequest(), "lost forbidden ok"));
