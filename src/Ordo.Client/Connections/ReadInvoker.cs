@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf.WellKnownTypes;
-using Grpc.Core;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -270,12 +269,12 @@ internal sealed class ReadInvoker(
                 ReportSuccessUnlessLocalRead(connection, policy);
                 return reply;
             }
-            catch (MemberCallException failure) when (failure.ToRejectionOrNull() is { } rejection)
+            catch (MemberCallException failure) when (failure.ToRejectionOrNull() is not null)
             {
                 ReportSuccessUnlessLocalRead(connection, policy);
                 if (!TryUseNewToken(failure.ErrorCode))
                 {
-                    throw rejection;
+                    throw failure.ToRejectionOrNull()!;
                 }
             }
             catch (MemberCallException failure) when (failure.Problem is not null)

@@ -1,4 +1,3 @@
-using Ordo.Client.Connections;
 using Ordo.Client.Requests;
 using Ordo.Client.Tests.Fakes;
 

@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Ordo.Client;
 using Ordo.Protocol;
 using Ordo.Protocol.V1;
-using Ordo.Replication;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;

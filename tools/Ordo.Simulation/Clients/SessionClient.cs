@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Ordo.Client;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 using Ordo.StateMachine;
 

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
