@@ -43,6 +43,9 @@ internal sealed record ClientSettings(
     /// </summary>
     public TimeSpan ConnectionAttemptDelay { get; init; } = HostConnector.DefaultAttemptDelay;
 
+    /// <inheritdoc cref="SilentMemberRule.MinSilence"/>
+    public TimeSpan MinSilence { get; init; } = SilentMemberRule.MinSilence;
+
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 

@@ -25,6 +25,7 @@ internal sealed class StallDetector : IDisposable
     private readonly Action _onSilence;
     private readonly Action<string> _onStall;
     private readonly TimeSpan _checkInterval;
+    private readonly TimeSpan _minSilence;
     private readonly int _maxSilentChecksDuringUpload;
     private readonly ITimer _timer;
     private readonly Lock _lock = new();
@@ -56,6 +57,7 @@ internal sealed class StallDetector : IDisposable
         _probe = probe;
         _onSilence = onSilence;
         _onStall = onStall;
+        _minSilence = settings.MinSilence;
         _checkInterval = settings.StallTimeout / ChecksPerStallTimeout;
         _maxSilentChecksDuringUpload = Math.Max(MaxSilentChecks, (int)(settings.CallTimeout / _checkInterval));
         _timer = DetachedExecutionContext.CreateTimer(settings.Clock, Check);
@@ -125,7 +127,7 @@ internal sealed class StallDetector : IDisposable
             isStalled = _silentChecks >= maxSilentChecks;
 
             // A watch may be silent, but a probe counts as an ordinary call.
-            isOverdue = _waitCount > _watchCount && _silentChecks * _checkInterval >= SilentMemberRule.MinSilence;
+            isOverdue = _waitCount > _watchCount && _silentChecks * _checkInterval >= _minSilence;
             _checksSinceProbe++;
             shouldProbe = !_isProbing && _checksSinceProbe >= ChecksPerProbe;
             if (shouldProbe)

@@ -6,6 +6,9 @@ namespace Ordo.Client.Requests;
 /// <param name="CreateNonce">Returns a random number for <see cref="SessionRequest.Nonce"/>.</param>
 internal sealed record WriteSettings(TimeSpan StallTimeout, RetryPolicy RetryPolicy, Func<ulong> CreateNonce)
 {
+    /// <inheritdoc cref="Connections.SilentMemberRule.MinSilence"/>
+    public TimeSpan MinSilence { get; init; } = Connections.SilentMemberRule.MinSilence;
+
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 

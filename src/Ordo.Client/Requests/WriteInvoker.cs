@@ -35,6 +35,7 @@ internal sealed partial class WriteInvoker
         _machine = new(
             new WriteSettings(settings.StallTimeout, settings.RetryPolicy, UniqueNumber.Create)
             {
+                MinSilence = settings.MinSilence,
                 UseSessions = settings.UseSessions,
                 CanFailOver = connections.SupportsFailover,
                 CanTokenChange = settings.Token is { CanChange: true },

@@ -92,7 +92,7 @@ internal sealed partial class WriteMachine<TConnection>
             return;
         }
 
-        var silent = waits.Where(wait => wait.Silence >= SilentMemberRule.MinSilence).ToList();
+        var silent = waits.Where(wait => wait.Silence >= settings.MinSilence).ToList();
         if (silent.Count > 0)
         {
             _effects.SilentConnections.AddRange(silent.Select(wait => wait.Connection).Distinct());

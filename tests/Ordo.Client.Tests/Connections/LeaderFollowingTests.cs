@@ -108,11 +108,13 @@ public sealed class LeaderFollowingTests
         await Wait.UntilTrueAsync(() => silent.ActiveUnaryCallCount >= 3);
 
         // While the cluster still counts on the member, its silence may only be a slow link.
-        await harness.Client.SkipBackoffsAsync(Wait.UntilTrueAsync(() => callsAtOther.Count >= 3));
+        harness.Clock.Advance(harness.Client.Settings.MinSilence);
+        var step = TimeSpan.FromMilliseconds(100);
+        await harness.Clock.AdvanceUntilAsync(Wait.UntilTrueAsync(() => callsAtOther.Count >= 2), step);
         Assert.All(callsAtOther, method => Assert.Equal("GetCluster", method));
 
         (harness.Cluster.LeaderId, harness.Cluster.StaleMemberId) = (2, 1);
-        await harness.Client.SkipBackoffsAsync(Task.WhenAll(next, creation, read));
+        await harness.Clock.AdvanceUntilAsync(Task.WhenAll(next, creation, read), step);
         Assert.Equal(issuedCount + 1, await next);
         Assert.False(removal.IsCompleted);
 

@@ -77,6 +77,8 @@ internal sealed class ClientHarness : IAsyncDisposable
         random ??= new ThreadSafeRandom(TestSeed.Get());
         return ClientSettings.FromOptions(options, clock ?? new TestClock(), random) with
         {
+            // A test that skips backoffs would otherwise cause inquiries, and thus connections, at random moments.
+            MinSilence = options.StallTimeout / 10,
             ConnectTimeout = LongTimeout,
             ConnectionAttemptDelay = LongTimeout,
             ClusterIdCheckTimeout = LongTimeout,

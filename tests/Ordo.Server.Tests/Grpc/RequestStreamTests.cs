@@ -148,11 +148,9 @@ public sealed class RequestStreamTests : IAsyncLifetime
         await Task.WhenAny(RequestStream.RunAsync(new OneFrameStream(frame, leaving), call));
         await blocked;
 
-        // A read follows the acquisition, but the undoing needs one more command.
-        await Eventually.TrueAsync("the lock has the expected holders", async () =>
-            (int)(await _member.Api.GetAsync("/v1/locks/job")).BodyJson["holderCount"]! == holders
-        );
-        await ExecuteAsync([Next("a"), Next("a")]);
+        // The first request is applied after the acquisition, and the second after any command that undoes it.
+        await ExecuteAsync([Next("a")]);
+        await ExecuteAsync([Next("a")]);
         Assert.Equal(holders, (int)(await _member.Api.GetAsync("/v1/locks/job")).BodyJson["holderCount"]!);
     }
 
