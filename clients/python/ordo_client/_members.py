@@ -40,7 +40,7 @@ class Members:
         check = None
         member_id = self._member_ids.get(address)
         endpoints = set(self._settings.addresses)
-        # A single endpoint may be a proxy, so the client then asks nobody.
+        # A single endpoint may be a proxy, so the client makes no inquiries.
         if member_id is not None and len(endpoints) > 1:
             due_at = monotonic() + request.wait
             check = functools.partial(self._silence.check, member_id, due_at, endpoints - {address}, headers)

@@ -107,7 +107,7 @@ internal abstract class PendingRequest
         }
     }
 
-    /// <summary>Resumes the caller with the failure, or with the stored result if there is none.</summary>
+    /// <summary>Resumes the caller with the failure. If that is null, the caller gets the stored result.</summary>
     public abstract void Complete(Exception? failure);
 
     /// <summary>

@@ -108,7 +108,7 @@ internal sealed partial class WriteInvoker
         }
     }
 
-    /// <summary>Tells the machine that a caller has stopped waiting. Returns the caller's exception, or null.</summary>
+    /// <summary>Handles a caller that has stopped waiting. Returns the caller's exception, or null.</summary>
     public Exception? Cancel(PendingRequest request)
     {
         Exception? error = null;

@@ -17,7 +17,7 @@ internal enum WriteKind
     Idempotent,
 
     /// <summary>
-    /// It creates a session or a lease, which expires if nobody uses it. A caller that gets an error can therefore act
+    /// It creates a session or a lease, which expires if it is not used. A caller that gets an error can therefore act
     /// as if nothing had happened.
     /// </summary>
     Expiring,

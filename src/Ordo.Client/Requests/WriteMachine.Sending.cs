@@ -11,7 +11,7 @@ internal sealed partial class WriteMachine<TConnection>
     private readonly List<IMessage> _groupPayloads = [];
     private readonly Dictionary<PendingRequest, WriteCall<TConnection>> _callsInFlight = [];
 
-    /// <summary>The connection of the open stream, or null if there is none.</summary>
+    /// <summary>The connection of the open stream, or null while no stream is open.</summary>
     private TConnection? _streamConnection;
 
     /// <summary>The stream has sent or skipped all requests with a lower number.</summary>

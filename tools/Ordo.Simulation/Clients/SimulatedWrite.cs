@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>One write of a <see cref="SessionClient"/>. It checks what its caller is told against the log.</summary>
+/// <summary>One write of a <see cref="SessionClient"/>. It compares its caller's result with the log.</summary>
 /// <remarks>
 /// The cluster executes each number of a session only once, but the client can give a write several numbers in several
 /// sessions. This class therefore remembers all attempts, and counts how many have taken effect.

@@ -394,7 +394,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     }
 
     /// <summary>
-    /// Takes back the results that nobody will receive, such as the grant of a lock. The requests keep their memory
+    /// Undoes the results that no client will receive, such as the grant of a lock. The requests keep their memory
     /// until that is done.
     /// </summary>
     private async Task UndoAsync(StreamRequest[] requests, ResponseItem[] replies, CommandResult result)
