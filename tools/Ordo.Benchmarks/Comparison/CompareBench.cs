@@ -24,10 +24,11 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         var rows = new List<ComparisonRow>();
         foreach (var workload in workloads)
         {
-            var results = systems.ToDictionary(system => system, _ => new RunResult[rounds]);
+            ComparedSystem[] compared = [.. systems.Where(system => system.Supports(workload.Operation))];
+            var results = compared.ToDictionary(system => system, _ => new RunResult[rounds]);
             for (var round = 0; round < rounds; round++)
             {
-                foreach (var system in int.IsEvenInteger(round) ? systems : systems.Reverse())
+                foreach (var system in int.IsEvenInteger(round) ? compared : compared.Reverse())
                 {
                     var result = await RunAsync(
                         system,
@@ -44,8 +45,8 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
             }
 
             rows.AddRange(
-                systems.Select(system =>
-                    ComparisonRow.Create(workload, system.Name, results[system], results[systems[0]])
+                compared.Select(system =>
+                    ComparisonRow.Create(workload, system.Name, results[system], results[compared[0]])
                 )
             );
         }
@@ -92,7 +93,7 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
 
         var run = new ClosedLoopRun(send, workload.Callers, ServerProcesses.GetUsage);
         var result = await run.MeasureAsync(warmUp, duration, stop);
-        if (workload.Operation == Operation.NextId)
+        if (workload.HasIdempotencyKeys)
         {
             await CheckRepeatedKeyAsync(clients[0]);
         }

@@ -4,7 +4,7 @@ using Ordo.TestKit;
 namespace Ordo.Benchmarks.Comparison;
 
 /// <summary>Performs a workload's <see cref="Operation"/> once, through one client.</summary>
-/// <param name="key">The idempotency key, or the name of the lock. A message has none.</param>
+/// <param name="key">The idempotency key, or the name of the lock. A plain ID or a message has none.</param>
 /// <returns>The ID or the offset, counted from 1. A lock has none.</returns>
 internal delegate ValueTask<long?> Execute(string key);
 
@@ -29,6 +29,10 @@ internal abstract class ComparedSystem(string name)
     /// <summary>Lets a server in Go use its memory to collect garbage less often.</summary>
     protected static IReadOnlyDictionary<string, string> GoEnvironment { get; } =
         new Dictionary<string, string> { ["GOMEMLIMIT"] = $"{MemoryMebibytes * 9 / 10}MiB", ["GOGC"] = "400" };
+
+    /// <summary>Returns whether the benchmark implements an operation for this system.</summary>
+    public virtual bool Supports(Operation operation) =>
+        operation is not (Operation.PlainId or Operation.DocumentNumber);
 
     /// <summary>Starts empty servers as child processes, and returns their version.</summary>
     public abstract Task<string> StartAsync(string directory, CancellationToken stop);

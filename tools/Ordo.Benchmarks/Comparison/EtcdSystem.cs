@@ -42,7 +42,7 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
         var lease = await leases.LeaseGrantAsync(new() { TTL = LeaseTtlSeconds }, cancellationToken: stop);
         ExecuteBatch execute = workload.Operation switch
         {
-            Operation.NextId => keys => NextIdsAsync(store, keys),
+            Operation.KeyedId => keys => NextIdsAsync(store, keys),
             Operation.Publish => keys => PublishAsync(store, keys.Length),
             _ => keys => LockAsync(store, keys, lease.ID),
         };

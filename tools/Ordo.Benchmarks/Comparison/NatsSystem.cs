@@ -49,7 +49,7 @@ internal sealed class NatsSystem() : ComparedSystem("nats")
         var revisions = new ConcurrentDictionary<string, long>();
         return workload.Operation switch
         {
-            Operation.NextId => async key => await PublishAsync(client, Subject, [], new() { MsgId = key }),
+            Operation.KeyedId => async key => await PublishAsync(client, Subject, [], new() { MsgId = key }),
             Operation.Publish => async _ => await PublishAsync(client, Subject, CreateMessage(), options: null),
             _ => LockAsync,
         };

@@ -15,6 +15,8 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
 
     private string[] _endpoints = [];
 
+    public override bool Supports(Operation operation) => true;
+
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
         var etcd = usesEtcd ? Own(EtcdSystem.StartServers(directory)) : null;
@@ -38,9 +40,18 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
         await client.GetSequence("connect").NextAsync(stop);
         var sequence = client.GetSequence("ids");
         var topic = client.GetTopic("messages");
+        if (workload.Operation == Operation.DocumentNumber)
+        {
+            var invoices = new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year };
+            await sequence.CreateAsync(invoices, stop);
+        }
+
         return workload.Operation switch
         {
-            Operation.NextId => async key => await sequence.NextAsync(key, CancellationToken.None),
+            Operation.PlainId => async _ => await sequence.NextAsync(CancellationToken.None),
+            Operation.DocumentNumber => async key =>
+                (await sequence.NextNumberAsync(Workload.DocumentDate, key, reference: null, CancellationToken.None)).Id,
+            Operation.KeyedId => async key => await sequence.NextAsync(key, CancellationToken.None),
             Operation.Publish => async _ =>
                 await topic.PublishAsync(CreateMessage(), cancellationToken: CancellationToken.None),
             _ => LockAsync,

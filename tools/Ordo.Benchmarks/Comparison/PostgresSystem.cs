@@ -10,9 +10,15 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
     private const string CreateTables = """
         CREATE TABLE counter AS SELECT 0::bigint AS id;
         CREATE TABLE keys (key text COLLATE "C" PRIMARY KEY, id bigint NOT NULL);
+        CREATE TABLE periods AS SELECT 2026 AS year, 0::bigint AS id;
+        CREATE TABLE register (
+            year int, id bigint, date date NOT NULL, key text COLLATE "C" UNIQUE, created timestamptz NOT NULL,
+            PRIMARY KEY (year, id));
         CREATE TABLE messages (id bigserial PRIMARY KEY, data bytea NOT NULL);
         CREATE TABLE locks (name text COLLATE "C" PRIMARY KEY, holder int, expires timestamptz) WITH (fillfactor = 20);
         """;
+
+    private const string Increment = "UPDATE counter SET id = id + $1 RETURNING id";
 
     /// <summary>A repeated key violates the primary key, which also rolls the counter back.</summary>
     private const string NextIds = """
@@ -20,6 +26,16 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
         stored AS (
             INSERT INTO keys
             SELECT key, id - cardinality($1) + place FROM next, unnest($1) WITH ORDINALITY AS batch (key, place))
+        SELECT id FROM next
+        """;
+
+    /// <summary>Like Ordo's register, the table can be read by number and by key. It stores no formatted text.</summary>
+    private const string NextDocumentNumbers = """
+        WITH next AS (UPDATE periods SET id = id + cardinality($1) WHERE year = extract(year FROM $2) RETURNING *),
+        stored AS (
+            INSERT INTO register
+            SELECT year, id - cardinality($1) + place, $2, key, now()
+            FROM next, unnest($1) WITH ORDINALITY AS batch (key, place))
         SELECT id FROM next
         """;
 
@@ -46,6 +62,8 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
 
     private PostgresServer _primary = null!;
 
+    public override bool Supports(Operation operation) => true;
+
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
         string[] quorum = standbys > 0 ? ["--synchronous_standby_names=ANY 1 (*)"] : [];
@@ -70,17 +88,26 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
             var connection = await OpenAsync(stop);
             return workload.Operation switch
             {
-                Operation.NextId when workload.Clients > 1 => keys => NextIdsWithEarlyUnlockAsync(connection, keys),
-                Operation.NextId => keys => NextIdsAsync(connection, keys),
+                Operation.KeyedId when workload.Clients > 1 => keys => NextIdsWithEarlyUnlockAsync(connection, keys),
+                Operation.KeyedId => keys => NextIdsAsync(connection, keys.Length, NextIds, keys),
+                Operation.PlainId => keys => NextIdsAsync(connection, keys.Length, Increment, keys.Length),
+                Operation.DocumentNumber => keys =>
+                    NextIdsAsync(connection, keys.Length, NextDocumentNumbers, keys, Workload.DocumentDate),
                 Operation.Publish => keys => PublishAsync(connection, keys.Length),
                 _ => keys => LockAsync(connection, keys),
             };
         });
 
-    private static async Task<long[]?> NextIdsAsync(NpgsqlConnection connection, string[] keys)
+    /// <summary>Runs a statement that returns the last of its IDs.</summary>
+    private static async Task<long[]?> NextIdsAsync(
+        NpgsqlConnection connection,
+        int count,
+        string statement,
+        params object[] arguments
+    )
     {
-        await using var command = CreateCommand(connection, NextIds, keys);
-        return GetIdsEndingAt((long)(await command.ExecuteScalarAsync())!, keys.Length);
+        await using var command = CreateCommand(connection, statement, arguments);
+        return GetIdsEndingAt((long)(await command.ExecuteScalarAsync())!, count);
     }
 
     /// <summary>
@@ -105,7 +132,7 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
 
     private static async Task<long[]?> PublishAsync(NpgsqlConnection connection, int count)
     {
-        await using var command = CreateCommand(connection, Publish, CreateMessages(count));
+        await using var command = CreateCommand(connection, Publish, [CreateMessages(count)]);
         return (long[])(await command.ExecuteScalarAsync())!;
     }
 
@@ -113,15 +140,19 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
     {
         foreach (var statement in (string[])[Acquire, Release])
         {
-            await using var command = CreateCommand(connection, statement, names);
+            await using var command = CreateCommand(connection, statement, [names]);
             Ensure(await command.ExecuteNonQueryAsync() == names.Length, "A lock has another holder.");
         }
 
         return null;
     }
 
-    private static NpgsqlCommand CreateCommand(NpgsqlConnection connection, string statement, object argument) =>
-        new(statement, connection) { Parameters = { new() { Value = argument } } };
+    private static NpgsqlCommand CreateCommand(NpgsqlConnection connection, string statement, object[] arguments)
+    {
+        var command = new NpgsqlCommand(statement, connection);
+        command.Parameters.AddRange(Array.ConvertAll(arguments, value => new NpgsqlParameter { Value = value }));
+        return command;
+    }
 
     private async Task<NpgsqlConnection> OpenAsync(CancellationToken stop)
     {

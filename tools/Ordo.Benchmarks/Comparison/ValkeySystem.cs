@@ -4,7 +4,7 @@ using StackExchange.Redis;
 namespace Ordo.Benchmarks.Comparison;
 
 /// <summary>A Valkey primary that flushes each write. Clients also wait for one replica, if it has some.</summary>
-/// <remarks>Each batch is one script. A wait blocks its connection, so each batch in flight has its own.</remarks>
+/// <remarks>Each batch is one command. A wait blocks its connection, so each batch in flight has its own.</remarks>
 internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(name)
 {
     /// <summary>One command stores all keys, and none if a key is repeated.</summary>
@@ -47,6 +47,8 @@ internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(n
 
     private int _primaryPort;
 
+    public override bool Supports(Operation operation) => operation != Operation.DocumentNumber;
+
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
         Prerequisite.RequirePrograms("valkey-server");
@@ -68,11 +70,18 @@ internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(n
             var database = await OpenAsync();
             return workload.Operation switch
             {
-                Operation.NextId => keys => NextIdsAsync(database, keys),
+                Operation.PlainId => keys => IncrementAsync(database, keys.Length),
+                Operation.KeyedId => keys => NextIdsAsync(database, keys),
                 Operation.Publish => keys => PublishAsync(database, keys.Length),
                 _ => keys => LockAsync(database, keys),
             };
         });
+
+    private async Task<long[]?> IncrementAsync(IDatabase database, int count)
+    {
+        var last = await RunDurablyAsync(database, pipeline => pipeline.StringIncrementAsync("counter", count));
+        return GetIdsEndingAt(last, count);
+    }
 
     private async Task<long[]?> NextIdsAsync(IDatabase database, string[] keys) =>
         GetIdsEndingAt((long)await RunDurablyAsync(database, NextIds, keys), keys.Length);
@@ -90,20 +99,22 @@ internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(n
         return null;
     }
 
+    private Task<RedisResult> RunDurablyAsync(
+        IDatabase database,
+        string script,
+        string[] keys,
+        params RedisValue[] arguments
+    ) => RunDurablyAsync(database, pipeline => pipeline.ScriptEvaluateAsync(script, [.. keys], arguments));
+
     /// <remarks>
     /// <c>WAITAOF</c> would make a single caller wait for the replica's next periodic report, which comes once per
     /// second. <c>WAIT</c> suffices, because with <c>appendfsync always</c> a server flushes before it sends any
     /// output, including a replica's acknowledgment.
     /// </remarks>
-    private async Task<RedisResult> RunDurablyAsync(
-        IDatabase database,
-        string script,
-        string[] keys,
-        params RedisValue[] arguments
-    )
+    private async Task<T> RunDurablyAsync<T>(IDatabase database, Func<IBatch, Task<T>> addCommand)
     {
         var pipeline = database.CreateBatch();
-        var result = pipeline.ScriptEvaluateAsync(script, [.. keys], arguments);
+        var result = addCommand(pipeline);
         var flushed = replicas > 0 ? pipeline.ExecuteAsync("WAIT", 1, 0) : Task.CompletedTask;
         pipeline.Execute();
         await flushed;

@@ -3,8 +3,14 @@ namespace Ordo.Benchmarks.Comparison;
 /// <summary>What a request does. Each system implements it in its own way.</summary>
 internal enum Operation
 {
+    /// <summary>Gets the next value of one counter, and stores nothing else.</summary>
+    PlainId,
+
     /// <summary>Stores a new idempotency key, and gets the next value of one counter in the same atomic step.</summary>
-    NextId,
+    KeyedId,
+
+    /// <summary>Gets the next invoice number of a year, and stores its register entry with an idempotency key.</summary>
+    DocumentNumber,
 
     /// <summary>Appends a message to one log, and gets its offset.</summary>
     Publish,
@@ -24,13 +30,18 @@ internal sealed record Workload(
     int? FixedRate = null
 )
 {
-    public static Workload Keyed { get; } = new("keyed", Operation.NextId, Clients: 1, CallersPerClient: 256);
+    public static Workload Keyed { get; } = new("keyed", Operation.KeyedId, Clients: 1, CallersPerClient: 256);
+
+    public static DateOnly DocumentDate { get; } = new(2026, 12, 31);
 
     public static IReadOnlyList<Workload> All { get; } =
     [
+        new("plain", Operation.PlainId, Clients: 1, CallersPerClient: 256),
+        new("plain-4096", Operation.PlainId, Clients: 1, CallersPerClient: 4096),
+        new("documents", Operation.DocumentNumber, Clients: 1, CallersPerClient: 256),
         Keyed,
-        new("one-caller", Operation.NextId, Clients: 1, CallersPerClient: 1),
-        new("clients", Operation.NextId, Clients: 64, CallersPerClient: 1),
+        new("one-caller", Operation.KeyedId, Clients: 1, CallersPerClient: 1),
+        new("clients", Operation.KeyedId, Clients: 64, CallersPerClient: 1),
         new("messages", Operation.Publish, Clients: 1, CallersPerClient: 256),
         new("locks", Operation.Lock, Clients: 1, CallersPerClient: 256),
         Keyed with
@@ -42,11 +53,13 @@ internal sealed record Workload(
 
     public int Callers => Clients * CallersPerClient;
 
+    public bool HasIdempotencyKeys => Operation is Operation.KeyedId or Operation.DocumentNumber;
+
     /// <summary>Returns the key of a caller's next request.</summary>
     public string CreateKey(int caller) =>
         Operation switch
         {
-            Operation.NextId => Guid.NewGuid().ToString(),
+            _ when HasIdempotencyKeys => Guid.NewGuid().ToString(),
             Operation.Lock => $"lock-{caller}",
             _ => "",
         };

@@ -61,7 +61,7 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
             var session = await OpenAsync(stop);
             return workload.Operation switch
             {
-                Operation.NextId => keys => NextIdsAsync(session, keys),
+                Operation.KeyedId => keys => NextIdsAsync(session, keys),
                 Operation.Publish => keys => PublishAsync(session, keys.Length),
                 _ => keys => LockAsync(session, keys),
             };
