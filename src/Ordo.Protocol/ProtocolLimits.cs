@@ -22,6 +22,7 @@ internal static class ProtocolLimits
     public const int MaxLockValueBytes = 1024;
     public const int MaxNameLength = 200;
     public const int MaxSeriesLength = 40;
+    public const int MaxReferenceLength = 100;
     public const int MaxNumberLength = 200;
     public const int MaxIdempotencyKeyLength = 200;
     public const int MinTokenLength = 20;

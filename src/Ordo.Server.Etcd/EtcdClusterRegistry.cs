@@ -11,7 +11,7 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys)
     public const string TerminatedKey = "terminated";
 
     /// <summary>The version of all keys and values below a prefix.</summary>
-    private const long FormatVersion = 20;
+    private const long FormatVersion = 21;
     private const string FormatKey = "format";
 
     /// <summary>Returns whether the prefix is empty, or which cluster it holds.</summary>

@@ -101,6 +101,15 @@ internal sealed class RocksDbDatabase : IDisposable
     /// <inheritdoc cref="IHistoryReader.FindPresent"/>
     public unsafe ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys)
     {
+        // RocksDB needs the keys in order, and takes several times longer to sort them itself.
+        Span<HistoryKey> sorted = stackalloc HistoryKey[keys.Length];
+        Span<int> indexes = stackalloc int[keys.Length];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            (sorted[i], indexes[i]) = (keys[i], i);
+        }
+
+        sorted.Sort(indexes);
         var bytes = stackalloc byte[keys.Length * RocksDbItems.KeyBytes];
         Span<nint> pointers = stackalloc nint[keys.Length];
         Span<nint> lengths = stackalloc nint[keys.Length];
@@ -110,19 +119,19 @@ internal sealed class RocksDbDatabase : IDisposable
         errors.Clear();
         for (var i = 0; i < keys.Length; i++, bytes += RocksDbItems.KeyBytes)
         {
-            RocksDbItems.WriteKey(new Span<byte>(bytes, RocksDbItems.KeyBytes), keys[i]);
+            RocksDbItems.WriteKey(new Span<byte>(bytes, RocksDbItems.KeyBytes), sorted[i]);
             pointers[i] = (nint)bytes;
         }
 
         var family = _families[(int)table];
-        RocksDbApi.MultiGet(_handle, _shared.Read, family, keys.Length, pointers, lengths, values, errors, isSorted: 0);
+        RocksDbApi.MultiGet(_handle, _shared.Read, family, keys.Length, pointers, lengths, values, errors, isSorted: 1);
         var present = 0UL;
         nint firstError = 0;
         for (var i = 0; i < keys.Length; i++)
         {
             if (values[i] != 0)
             {
-                present |= 1UL << i;
+                present |= 1UL << indexes[i];
                 RocksDbApi.DestroyValue(values[i]);
             }
 

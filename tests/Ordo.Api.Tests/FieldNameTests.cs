@@ -61,6 +61,7 @@ public sealed class FieldNameTests
         // The client manages its session itself.
         "RequestItem",
         "ResponseItem",
+        "NextGroupResult",
     ];
 
     /// <summary>These fields of a request come from the handle, or are parameters of the method.</summary>

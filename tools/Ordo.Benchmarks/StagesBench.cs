@@ -13,10 +13,12 @@ using Command = Ordo.StateMachine.Command;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>Passes keyed ID requests through the stages of a member on one thread, without a network or a log.</summary>
+/// <summary>
+/// Passes keyed ID requests through the stages of a member on one thread, without a network or a log.
+/// </summary>
 internal sealed class StagesBench
 {
-    private const int KeysPerFrame = NextIdsForKeysCommand.MaxKeys;
+    private const int KeysPerFrame = NextGroupCommand.MaxRequests;
     private const long MaxTailBytes = 16 << 20;
 
     private readonly OrderedDictionary<string, (TimeSpan Time, long Bytes)> _totals = [];
@@ -97,7 +99,7 @@ internal sealed class StagesBench
             new ExecuteResponse { Items = { replies } }.ToByteArray()
         );
         var response = Measure("client: parse the replies", () => ExecuteResponse.Parser.ParseFrom(received));
-        if (response.Items.Any(item => item.Next is null && item.NextForKeys?.IssuedKeys != ulong.MaxValue))
+        if (response.Items.Any(item => item.Next is null && item.NextGroup?.Results is not [{ Next: not null }]))
         {
             throw new CommandException($"A key has received no ID: {response}");
         }
@@ -108,8 +110,9 @@ internal sealed class StagesBench
         var frame = new ExecuteRequest { SessionId = sessionId, LowestPending = _requestNumber + 1 };
         if (isMerged)
         {
-            var merged = new NextForKeysRequest { Name = "ids", IdempotencyKeys = { keys } };
-            frame.Items.Add(new RequestItem { RequestNumber = ++_requestNumber, NextForKeys = merged });
+            var requests = keys.Select(key => new NextRequest { Name = "ids", IdempotencyKey = key });
+            var merged = new NextGroupRequest { Requests = { requests } };
+            frame.Items.Add(new RequestItem { RequestNumber = ++_requestNumber, NextGroup = merged });
             return frame;
         }
 

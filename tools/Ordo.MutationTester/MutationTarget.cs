@@ -64,7 +64,7 @@ internal sealed record MutationTarget(string Name, string Project, string TestPr
             "HistoryLayerTests",
             "HistoryTests",
             "IdempotencyKeyTests",
-            "IdsForKeysTests",
+            "NextGroupTests",
             "NumberingRulesTests",
             "RegisterTests",
             "Rejects_malformed_bytes",

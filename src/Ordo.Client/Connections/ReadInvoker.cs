@@ -164,43 +164,6 @@ internal sealed class ReadInvoker(
         }
     }
 
-    /// <summary>Enters a semaphore, unless the deadline passes or the client closes first.</summary>
-    public async Task WaitForSemaphoreAsync(
-        SemaphoreSlim semaphore,
-        TimeSpan deadline,
-        CancellationToken cancellationToken
-    )
-    {
-        ThrowIfClosed();
-#pragma warning disable RS0030 // A wait with a timeout of zero reads no clock.
-        if (semaphore.Wait(TimeSpan.Zero, cancellationToken))
-#pragma warning restore RS0030
-        {
-            return;
-        }
-
-        using var timeoutSource = new CancellationTokenSource(GetRemainingTime(deadline), settings.Clock);
-        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
-            cancellationToken,
-            closingToken,
-            timeoutSource.Token
-        );
-        try
-        {
-            await semaphore.WaitAsync(linkedSource.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException canceled)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new OrdoUnavailableException(
-                closingToken.IsCancellationRequested
-                    ? "The client was closed before the call began."
-                    : $"The call was not sent, because earlier writes did not complete {WithinTimeoutPhrase}.",
-                canceled
-            );
-        }
-    }
-
     /// <summary>Makes one brief attempt to close sessions or leases. Those that stay open expire later.</summary>
     public Task SendClosingRequestsAsync<TRequest>(UnaryRpc<TRequest, Empty> method, IEnumerable<TRequest> requests) =>
         Task.WhenAll(

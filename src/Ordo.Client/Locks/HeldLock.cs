@@ -44,13 +44,12 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
             var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
 
             // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
-            using var timeout = new CancellationTokenSource(client.Settings.StallTimeout, client.Settings.Clock);
+            var timeout = client.Settings.StallTimeout;
             return await client
-                .ExecuteAsync(release, static (_, _) => true, declaration: null, timeout.Token)
+                .ExecuteAsync(release, static (_, _) => true, declaration: null, CancellationToken.None, timeout)
                 .ConfigureAwait(false);
         }
-        catch (Exception failure)
-            when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
         {
             return false;
         }

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -151,18 +153,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             acquisition.Enqueue = true;
         }
 
-        var (token, slot) = await client
-            .LongPollInvoker.JoinQueueAsync(
-                () =>
-                    client.ExecuteAsync(
-                        acquisition,
-                        static (reply, _) => GetToken((LockGrant)reply),
-                        declaration: null,
-                        cancellationToken
-                    ),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        var (token, slot) = await SendAsync(acquisition, cancellationToken).ConfigureAwait(false);
         using var slotScope = slot;
         _hasJoinedQueue |= token is null;
         while (token is null && Now < _waitUntil)
@@ -170,7 +161,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
             var grant = await client
                 .LongPollInvoker.PollAsync(
-                    slot,
+                    slot!,
                     static (member, request, call) => member.Locks.GetLockGrantAsync(request, call),
                     remaining => new GetLockGrantRequest
                     {
@@ -187,4 +178,37 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
 
         return token;
     }
+
+    /// <summary>Returns the token, or else a slot for polling, which the caller must dispose of.</summary>
+    private async ValueTask<Claim> SendAsync(AcquireLockRequest acquisition, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client
+                .ExecuteAsync(acquisition, ReadClaim, declaration: null, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (OrdoCanceledException<Claim> canceled)
+        {
+            _ = canceled.Outcome.ContinueWith(
+                static claim => claim.Result.Slot?.Dispose(),
+                CancellationToken.None,
+                TaskContinuationOptions.OnlyOnRanToCompletion,
+                TaskScheduler.Default
+            );
+            throw;
+        }
+    }
+
+    /// <remarks>
+    /// The waiter at the front of a queue needs a slot, or it notices its turn late and delays all others. Slots are
+    /// granted in the order in which they are requested. This method requests one while the reply is being read,
+    /// because replies arrive in the order of the queue, whereas their callers resume in any order.
+    /// </remarks>
+    private Claim ReadClaim(IMessage reply, int? indexInGroup) =>
+        GetToken((LockGrant)reply) is { } token
+            ? new Claim(token, Slot: null)
+            : new Claim(Token: null, client.LongPollInvoker.RequestSlot());
+
+    private readonly record struct Claim(long? Token, LongPollSlot? Slot);
 }

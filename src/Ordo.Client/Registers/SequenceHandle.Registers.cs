@@ -18,7 +18,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count: 1, idempotencyKey, reference),
-            static (reply, _) => ((NextResponse)reply).ToNumber(index: 0),
+            static (reply, index) => ((NextResponse)reply).ToNumber(index ?? 0),
             static number => number.Id,
             cancellationToken
         );

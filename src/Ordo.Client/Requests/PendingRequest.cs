@@ -91,12 +91,13 @@ internal abstract class PendingRequest
         && RequestMerger.CanJoin(Payload, count, other.Payload);
 
     /// <summary>Stores this request's part of a successful reply, without resuming the caller.</summary>
+    /// <param name="index">Which part of the reply belongs to this request, or null if all of it does.</param>
     /// <returns>The caller's error if the reply is malformed, and otherwise null.</returns>
-    public Exception? TryStoreResult(IMessage reply)
+    public Exception? TryStoreResult(IMessage reply, int? index)
     {
         try
         {
-            StoreResult(reply);
+            StoreResult(reply, index);
             return null;
         }
 #pragma warning disable CA1031 // The caller receives the exception, and the other writes of the frame are unaffected.
@@ -116,7 +117,7 @@ internal abstract class PendingRequest
     /// </summary>
     public virtual Exception DetachCaller() => new OperationCanceledException(CancellationToken);
 
-    protected abstract void StoreResult(IMessage reply);
+    protected abstract void StoreResult(IMessage reply, int? index);
 
     protected void Initialize(IMessage payload, TimeSpan timeout, CancellationToken cancellationToken)
     {

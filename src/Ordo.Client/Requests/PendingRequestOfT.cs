@@ -55,7 +55,7 @@ internal sealed class PendingRequest<TResult> : PendingRequest, IValueTaskSource
         }
     }
 
-    protected override void StoreResult(IMessage reply) => _result = _readResult(reply, IndexInGroup);
+    protected override void StoreResult(IMessage reply, int? index) => _result = _readResult(reply, index);
 
     public override void Complete(Exception? failure)
     {

@@ -57,8 +57,8 @@ internal sealed class RequestFrameBuilder(Func<ulong> createNonce)
             case NextRequest next:
                 item.Next = next;
                 break;
-            case NextForKeysRequest keyed:
-                item.NextForKeys = keyed;
+            case NextGroupRequest group:
+                item.NextGroup = group;
                 break;
             case PublishRequest publish:
                 item.Publish = publish;

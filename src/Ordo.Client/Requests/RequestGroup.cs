@@ -5,9 +5,9 @@ namespace Ordo.Client.Requests;
 /// <summary>The consecutively numbered requests that one item of a frame represents.</summary>
 /// <remarks>
 /// <para>
-/// If several callers each want one ID of the same sequence, or each publish one message to the same topic, the client
-/// merges their requests and divides the resulting range among them. The cluster then executes one command instead of
-/// many. The client never delays a request to form a group, and never requests IDs in advance.
+/// If several callers each want one number of the same sequence, or each publish one message to the same topic, the
+/// client merges their requests and divides the resulting range among them. The cluster then executes one command
+/// instead of many. The client never delays a request to form a group, and never requests IDs in advance.
 /// </para>
 /// <para>
 /// While an attempt may have been executed, every retry must be the identical item, even if some callers have timed

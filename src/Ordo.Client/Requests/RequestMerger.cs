@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
@@ -8,17 +9,21 @@ namespace Ordo.Client.Requests;
 /// </summary>
 internal static class RequestMerger
 {
-    /// <summary>The most idempotency keys or messages of a group. A member accepts no more keys.</summary>
+    /// <summary>The most requests in a <see cref="NextGroupRequest"/>, and the most messages of a group.</summary>
     private const int MaxItems = 64;
 
     /// <summary>A member batches only small items, so a group of two or three messages must still be small.</summary>
     private const int MaxPublishBytes = 256;
 
-    /// <summary>Whether a request is for one ID or one small message, and has no condition of its own.</summary>
+    /// <summary>Whether a request is for one number or one small message, and has no condition of its own.</summary>
+    /// <remarks>
+    /// A member rejects a whole group if one of its requests is invalid, so such a request is sent alone.
+    /// </remarks>
     public static bool IsMergeable(IMessage payload, int payloadBytes) =>
         payload switch
         {
-            NextRequest { HasCount: false, HasDate: false } next => !next.HasIdempotencyKey || next.Fence is null,
+            NextRequest { HasCount: false, HasDate: false, HasIdempotencyKey: false } => true,
+            NextRequest { HasCount: false, Fence: null } next => !next.HasReference || IsValidReference(next.Reference),
             PublishRequest { HasIdempotencyKey: false, HasExpectedOffset: false, Messages: [{ Headers.Count: 0 }] } =>
                 payloadBytes <= MaxPublishBytes,
             _ => false,
@@ -28,32 +33,46 @@ internal static class RequestMerger
     public static bool CanJoin(IMessage first, int count, IMessage other) =>
         (first, other) switch
         {
-            (NextRequest { HasIdempotencyKey: true } x, NextRequest { HasIdempotencyKey: true } y) => count < MaxItems
-                && (x.Name, x.MustExist) == (y.Name, y.MustExist),
+            (NextRequest x, NextRequest y) when IsRecorded(x) => count < MaxItems
+                && (x.Name, x.HasDate, x.HasIdempotencyKey) == (y.Name, y.HasDate, y.HasIdempotencyKey),
             (PublishRequest x, PublishRequest y) => count < MaxItems
                 && (x.Name, x.MustExist) == (y.Name, y.MustExist)
                 && Equals(x.Fence, y.Fence),
             _ => first.Equals(other),
         };
 
-    /// <summary>Returns the reply that a successful item contains.</summary>
-    public static IMessage GetResult(ResponseItem item) =>
-        item.Next ?? item.NextForKeys ?? item.Publish ?? item.AcquireLock ?? (IMessage)item.ReleaseLock;
+    /// <summary>Finds the answer to one request in the reply to its item.</summary>
+    /// <param name="indexInGroup">The position of the request in its item, or null if it was not merged.</param>
+    /// <returns>
+    /// A result or a <see cref="Problem"/>, and the position of the request among those that it answers.
+    /// </returns>
+    public static (IMessage Answer, int? Index) FindAnswer(ResponseItem item, int? indexInGroup)
+    {
+        if (item.NextGroup is not { } group)
+        {
+            var answer = item.Problem ?? item.Next ?? item.Publish ?? item.AcquireLock ?? (IMessage)item.ReleaseLock;
+            return (answer, indexInGroup);
+        }
 
-    /// <summary>Returns false if a group has succeeded without one of its requests, which then had no effect.</summary>
-    public static bool HasResultFor(IMessage result, int? indexInGroup) =>
-        result is not NextForKeysResponse keyed || (keyed.IssuedKeys & (1UL << indexInGroup!.Value)) != 0;
+        var index = indexInGroup.GetValueOrDefault();
+        for (var i = 0; i < group.Results.Count; i++)
+        {
+            var result = group.Results[i];
+            var count = result.Next is { } ids ? ((ids.Last - ids.First) / Math.Max(1, ids.Step)) + 1 : 1;
+            if (index < count)
+            {
+                return (result.Next ?? (IMessage)result.Problem, index);
+            }
+
+            index -= (int)count;
+        }
+
+        return (group, null); // The reply is malformed, so the caller gets an error when it reads this answer.
+    }
 
     /// <inheritdoc cref="ResultReader{TResult}"/>
     public static IdRange ReadIds(IMessage reply, int? indexInGroup)
     {
-        if (reply is NextForKeysResponse keyed)
-        {
-            var earlierKeys = keyed.IssuedKeys & ((1UL << indexInGroup!.Value) - 1);
-            var own = keyed.First + ((long)ulong.PopCount(earlierKeys) * keyed.Step);
-            return new IdRange(own, own, keyed.Step);
-        }
-
         var ids = ((NextResponse)reply).ToIdRange();
         if (indexInGroup is not { } index)
         {
@@ -77,13 +96,10 @@ internal static class RequestMerger
     {
         switch (payloads[0])
         {
-            case NextRequest { HasIdempotencyKey: true } next:
-                var keys = payloads.ConvertAll(static payload => ((NextRequest)payload).IdempotencyKey);
-                return new NextForKeysRequest
+            case NextRequest next when IsRecorded(next):
+                return new NextGroupRequest
                 {
-                    Name = next.Name,
-                    MustExist = next.MustExist,
-                    IdempotencyKeys = { keys },
+                    Requests = { payloads.ConvertAll(static payload => (NextRequest)payload) },
                 };
             case PublishRequest publish:
                 var messages = payloads.ConvertAll(static payload => ((PublishRequest)payload).Messages[0]);
@@ -98,4 +114,16 @@ internal static class RequestMerger
                 return new NextRequest((NextRequest)payloads[0]) { Count = (uint)payloads.Count };
         }
     }
+
+    /// <summary>
+    /// Whether the cluster stores something for this request, which is a key or a register entry. Such requests differ
+    /// from each other. All others are equal, so their group is simply a request with a count.
+    /// </summary>
+    private static bool IsRecorded(NextRequest request) => request.HasIdempotencyKey || request.HasDate;
+
+    /// <summary>The client has already checked all other fields of a request.</summary>
+    private static bool IsValidReference(string reference) =>
+        reference.Length <= ProtocolLimits.MaxReferenceLength
+        && !string.IsNullOrWhiteSpace(reference)
+        && !reference.Any(static character => char.IsControl(character) || character is '\u2028' or '\u2029');
 }

@@ -8,8 +8,8 @@ namespace Ordo.Client.Requests;
 internal sealed partial class WriteMachine<TConnection>
 {
     /// <summary>
-    /// The merged requests that got no result from the current frame of replies, for example because their idempotency
-    /// key was already used. Each is sent again on its own.
+    /// The merged requests whose groups the current frame of replies has rejected as too large, for example because the
+    /// sequence has too few IDs left. Each is sent again on its own.
     /// </summary>
     private readonly Stack<PendingRequest> _unservedRequests = new();
     private int _answeredCountInLastFrame;
@@ -33,12 +33,11 @@ internal sealed partial class WriteMachine<TConnection>
                 continue;
             }
 
-            var result = item.Problem is null ? RequestMerger.GetResult(item) : null;
             for (var number = group.FirstNumber; number <= group.LastNumber; number++)
             {
                 if (_window.Find(number) is { } request)
                 {
-                    HandleReply(request, result, item.Problem);
+                    HandleReply(request, item);
                 }
             }
         }
@@ -93,7 +92,7 @@ internal sealed partial class WriteMachine<TConnection>
     {
         _now = now;
         _callsInFlight.Remove(call.Request);
-        Complete(call.Request, reply);
+        Complete(call.Request, reply, index: null);
         RecordProgress(call.Request.HasSession ? 1 : 0);
         RecordEvidence(call.Connection, MemberEvidence.CanWrite);
         Advance();
@@ -128,26 +127,26 @@ internal sealed partial class WriteMachine<TConnection>
     private bool MayNeedNewToken(OrdoErrorCode? code) =>
         code == OrdoErrorCode.Unauthenticated && settings.CanTokenChange;
 
-    /// <summary>
-    /// Handles the reply of the stream for one request of a group. It has either a result or a problem.
-    /// </summary>
-    private void HandleReply(PendingRequest request, IMessage? result, Problem? problem)
+    /// <summary>Handles the reply to an item, for one of the requests that the item represents.</summary>
+    private void HandleReply(PendingRequest request, ResponseItem item)
     {
-        if (problem is null)
+        var (answer, index) = RequestMerger.FindAnswer(item, request.IndexInGroup);
+        if (answer is not Problem problem)
         {
-            if (RequestMerger.HasResultFor(result!, request.IndexInGroup))
-            {
-                Complete(request, result!);
-            }
-            else
-            {
-                _unservedRequests.Push(request);
-            }
-
+            Complete(request, answer, index);
             return;
         }
 
         var code = problem.GetErrorCode();
+        if (item.NextGroup is not null)
+        {
+            // The session has stored this error with the results of the group, so every attempt gets it. It therefore
+            // replaces all doubt about earlier attempts, and a retry could not change it.
+            request.Outcome = default(WriteOutcome).AfterError(code, hasSession: false);
+            Fail(request, problem.ToRejectionOrNull() ?? new OrdoOutcomeUnknownException(problem.Detail));
+            return;
+        }
+
         request.Outcome = request.Outcome.AfterError(code, hasSession: true);
 
         // A part of a group can fit where the whole does not. While an earlier attempt is in doubt, however, only the
@@ -164,7 +163,7 @@ internal sealed partial class WriteMachine<TConnection>
         HandleError(request, code, problem.Detail, problem.ToRejectionOrNull());
     }
 
-    private void Complete(PendingRequest request, IMessage reply)
+    private void Complete(PendingRequest request, IMessage reply, int? index)
     {
         if (request == _sessionCreation)
         {
@@ -174,7 +173,7 @@ internal sealed partial class WriteMachine<TConnection>
         }
         else
         {
-            _effects.EndedWrites.Add((request, request.TryStoreResult(reply)));
+            _effects.EndedWrites.Add((request, request.TryStoreResult(reply, index)));
         }
 
         End(request);

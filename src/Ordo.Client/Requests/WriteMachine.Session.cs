@@ -115,7 +115,7 @@ internal sealed partial class WriteMachine<TConnection>
             IsPending = true;
         }
 
-        protected override void StoreResult(IMessage reply) => throw new NotSupportedException();
+        protected override void StoreResult(IMessage reply, int? index) => throw new NotSupportedException();
 
         public override void Complete(Exception? failure) => throw new NotSupportedException();
     }

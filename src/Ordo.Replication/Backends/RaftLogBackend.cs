@@ -8,15 +8,15 @@ namespace Ordo.Replication;
 /// <summary>The log backend in which the members replicate the log themselves with Raft.</summary>
 /// <remarks>
 /// Any member accepts commands. A follower forwards them to the leader, and forwards them again after a leader change.
-/// On the leader, <see cref="GroupCommitPolicy"/> decides when to propose. <see cref="ForwardedCommandDeduplicator"/>
-/// appends each command only once, in the order in which the submitting member numbered its commands.
+/// On the leader, <see cref="ForwardedCommandDeduplicator"/> appends each command only once, in the order in which the
+/// submitting member numbered its commands. The leader never waits for more commands. Those that arrive during a flush
+/// share the next one.
 /// </remarks>
 internal sealed class RaftLogBackend : ILogBackend
 {
     /// <summary>
-    /// The maximum number of buffered <see cref="ForwardedCommands"/> messages. At this limit, a leader proposes the
-    /// buffered commands without waiting for a larger batch. If the leader is new and cannot propose yet, it drops
-    /// further messages.
+    /// A new leader buffers this many <see cref="ForwardedCommands"/> messages until it can propose. It drops further
+    /// messages.
     /// </summary>
     private const int MaxBufferedForwardMessages = 128;
 
@@ -43,10 +43,8 @@ internal sealed class RaftLogBackend : ILogBackend
     private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwardedCommands = [];
 
     private RaftEffects _raftEffects = new();
-    private GroupCommitPolicy _groupCommitPolicy;
     private StepTime _stepTime;
     private bool _hasFreeDiskSpace = true;
-    private bool _isWaitingForGroupCommit;
     private (Term Term, MemberId Leader) _lastKnownLeader;
     private long _leaderChangeCount;
     private LogIndex _persistedCommitIndex;
@@ -61,7 +59,6 @@ internal sealed class RaftLogBackend : ILogBackend
         _reads = setup.Reads;
         _stepTime = setup.Start;
         _clusterClock = new ClusterClock(_selfId, setup.Recovered.Metadata.ClusterTimeCheckpoint, setup.Start);
-        _groupCommitPolicy = new GroupCommitPolicy(Now);
         var recovered = setup.Recovered.RaftState with { Membership = setup.Configuration.Membership };
         Raft = new RaftMachine(_options.RaftOptions, recovered, setup.Seed, Now);
         _persistedCommitIndex = Raft.CommitIndex;
@@ -113,14 +110,7 @@ internal sealed class RaftLogBackend : ILogBackend
         {
             var canForward = !IsLeader && !Raft.Leader.IsNone && _proposals.HasCommandsToSend;
             var canPropose = CanAcceptCommands && (_proposals.CanNumberCommand || _bufferedForwardedCommands.Count > 0);
-            if (canForward || (canPropose && !_isWaitingForGroupCommit) || CanRequestBarrier)
-            {
-                return Now;
-            }
-
-            return _isWaitingForGroupCommit
-                ? Instant.Min(Raft.NextTickAt, _groupCommitPolicy.BatchDeadline)
-                : Raft.NextTickAt;
+            return canForward || canPropose || CanRequestBarrier ? Now : Raft.NextTickAt;
         }
     }
 
@@ -189,7 +179,7 @@ internal sealed class RaftLogBackend : ILogBackend
     public void DispatchRequests(OrdoState state, MemberEffects effects)
     {
         UpdateClusterTime(state);
-        HoldOrProposeForwardedCommands(effects);
+        ProposeForwardedCommands(effects);
         ProposeOrForwardLocalCommands(state, effects);
         if (CanRequestBarrier)
         {
@@ -251,7 +241,6 @@ internal sealed class RaftLogBackend : ILogBackend
         if (IsLeader && term == Raft.Term)
         {
             _deduplicator.StartAccepting(term, state);
-            _groupCommitPolicy = new GroupCommitPolicy(Now);
             UpdateClusterTime(state);
         }
     }
@@ -411,35 +400,9 @@ internal sealed class RaftLogBackend : ILogBackend
         }
     }
 
-    /// <summary>Decides whether the leader proposes in this step. If so, it proposes the followers' commands.</summary>
-    private void HoldOrProposeForwardedCommands(MemberEffects effects)
+    private void ProposeForwardedCommands(MemberEffects effects)
     {
-        _isWaitingForGroupCommit = false;
         if (!IsReadyLeader)
-        {
-            return;
-        }
-
-        long waiting = _proposals.UnnumberedCount;
-        foreach (var (_, forwarded) in _bufferedForwardedCommands)
-        {
-            waiting += forwarded.Commands.Count;
-        }
-
-        var isFull = _proposals.IsLimitedByWindow || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages;
-        if (!CanAcceptCommands || isFull)
-        {
-            // Waiting for a larger batch is pointless if the commands will be rejected or no more fit. Reset the
-            // batching policy, so that it estimates the number of concurrent callers again.
-            _groupCommitPolicy = new GroupCommitPolicy(Now);
-        }
-        else if (_options.UsesGroupCommit)
-        {
-            var uncommitted = Raft.LastIndex - Raft.CommitIndex;
-            _isWaitingForGroupCommit = _groupCommitPolicy.ShouldHoldBatch(Now, uncommitted, waiting);
-        }
-
-        if (_isWaitingForGroupCommit)
         {
             return;
         }
@@ -494,7 +457,7 @@ internal sealed class RaftLogBackend : ILogBackend
 
     private void ProposeLocalCommands(OrdoState state, MemberEffects effects)
     {
-        if (_isWaitingForGroupCommit || !CanAcceptCommands)
+        if (!CanAcceptCommands)
         {
             return;
         }

@@ -222,7 +222,7 @@ public sealed class Member
             _logReleaser.OnDiskSpaceLevelChanged();
         }
 
-        _snapshots.SaveIfDue();
+        _snapshots.SaveIfDue(_cluster.Configuration.Members);
         _repair.UpdateApplyMode();
         if (Health is { IsStalled: true, CommandRejection: { } reason })
         {

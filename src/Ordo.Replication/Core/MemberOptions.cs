@@ -107,7 +107,4 @@ public sealed record MemberOptions
 
     /// <summary>How often a member sends its status to its peers.</summary>
     public TimeSpan StatusBroadcastInterval { get; init; } = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>Whether the leader may hold commands for a few milliseconds, so that they share a flush.</summary>
-    public bool UsesGroupCommit { get; init; } = true;
 }

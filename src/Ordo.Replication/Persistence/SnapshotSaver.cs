@@ -40,6 +40,9 @@ internal sealed class SnapshotSaver(
     private int _latestFeatureLevel = applied.State.ClusterFeatureLevel;
     private long _latestStateBytes = applied.State.WorkingStateBytes;
 
+    /// <summary>The applied volume that the schedule knows.</summary>
+    private ulong _lastVolume = applied.State.AppliedVolume;
+
     public bool IsSaving { get; private set; }
 
     /// <summary>The last entry that a durable snapshot includes.</summary>
@@ -124,8 +127,16 @@ internal sealed class SnapshotSaver(
     /// Apart from its schedule, a snapshot is saved as soon as the feature level rises. An older version of Ordo cannot
     /// load that snapshot, so an unsafe downgrade stops at startup, before it writes anything.
     /// </remarks>
-    public void SaveIfDue()
+    public void SaveIfDue(IReadOnlyList<MemberEntry> members)
     {
+        var volume = applied.State.AppliedVolume;
+        if (volume != _lastVolume)
+        {
+            var tailBytes = applied.State.History.TailBytes;
+            _schedule.OnVolumeIncreased((_lastVolume, volume), members, tailBytes, ScheduledStateBytes);
+            _lastVolume = volume;
+        }
+
         var isRequested =
             applied.Index > default(LogIndex) && (_isImmediateSnapshotDue || FulfillsRequest(applied.Index));
         var isDue = isRequested || applied.State.ClusterFeatureLevel > _latestFeatureLevel || IsScheduledSnapshotDue();
@@ -189,6 +200,7 @@ internal sealed class SnapshotSaver(
     private void RestartSchedule()
     {
         (_latestFeatureLevel, _latestStateBytes) = (applied.State.ClusterFeatureLevel, applied.State.WorkingStateBytes);
+        _lastVolume = applied.State.AppliedVolume;
         _schedule.Reset();
     }
 

@@ -5,10 +5,18 @@ namespace Ordo.Replication;
 
 /// <summary>Decides when a member saves its next snapshot.</summary>
 /// <remarks>
+/// <para>
 /// A snapshot writes the working state. The log may therefore grow in proportion to that, which keeps the cost per
 /// command constant. However, replaying the log after a crash is much slower than loading a snapshot. A snapshot is
 /// therefore also due after a fixed number of bytes or a fixed amount of work. For a very large state, those two limits
 /// grow with the state too, and so does the time of a restart.
+/// </para>
+/// <para>
+/// A snapshot slows its member down. If only one member is saving, the others still form a fast quorum, so the members
+/// take turns. Each has one turn in every <paramref name="minBytes"/> of <see cref="OrdoState.AppliedVolume"/>, and
+/// uses it if a limit would be reached before its next turn. All members agree on that volume, so their turns stay
+/// apart after a restart, a backup or a snapshot transfer.
+/// </para>
 /// </remarks>
 /// <param name="minBytes">The interval for a small state, in bytes of the log or of the history's tail.</param>
 internal sealed class SnapshotSchedule(MemberId self, long minBytes)
@@ -58,6 +66,7 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     private long _replayWork;
     private Instant? _unsavedSince;
     private Instant? _deletedSince;
+    private bool _isTurnDue;
     private Instant _lastEndedAt = Instant.DistantPast;
 
     /// <summary>The size of the entries that were applied since the last snapshot.</summary>
@@ -90,14 +99,40 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
         _deletedSince = null;
         AppliedBytes = 0;
         _replayWork = 0;
+        _isTurnDue = false;
+    }
+
+    /// <summary>Makes a snapshot due if this member's turn lies between two values of the applied volume.</summary>
+    /// <param name="members">The cluster's members. Their turns are evenly spaced, in this order.</param>
+    public void OnVolumeIncreased(
+        (ulong Before, ulong After) volume,
+        IReadOnlyList<MemberEntry> members,
+        long tailBytes,
+        long stateBytes
+    )
+    {
+        var rank = 0;
+        while (rank < members.Count && members[rank].Id != self)
+        {
+            rank++;
+        }
+
+        var interval = (ulong)minBytes;
+        var offset = interval / (ulong)members.Count * (ulong)rank;
+        if ((volume.Before + offset) / interval != (volume.After + offset) / interval)
+        {
+            _isTurnDue |=
+                tailBytes + minBytes > GetTailLimit(stateBytes) || AppliedBytes + minBytes > GetLogLimit(stateBytes);
+        }
     }
 
     public bool IsDue(long stateBytes)
     {
-        var maxBytes = Math.Clamp(QuicklyReplayedBytes, stateBytes / StateBytesPerLogByte, stateBytes);
         var maxWork = Math.Max(QuicklyReplayedWork, stateBytes * ReplayWorkPerStateByte);
-        var hasIntervalPassed = Math.Max(AppliedBytes, _replayWork / WorkPerIntervalByte) >= minBytes;
-        return hasIntervalPassed && (AppliedBytes >= Stagger(maxBytes) || _replayWork >= Stagger(maxWork));
+        var hasIntervalPassed =
+            AppliedBytes >= AddTurnMargin(minBytes) || _replayWork / WorkPerIntervalByte >= minBytes;
+        var hasReachedLimit = AppliedBytes >= GetLogLimit(stateBytes) || _replayWork >= Stagger(maxWork);
+        return _isTurnDue || (hasIntervalPassed && hasReachedLimit);
     }
 
     /// <summary>Returns whether a member with low disk space should save a snapshot ahead of the schedule.</summary>
@@ -115,7 +150,7 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     /// after a deletion, because the store learns only from a snapshot which items it may remove.
     /// </summary>
     public bool IsDueForHistory(HistoryLayers history, long stateBytes, Instant now) =>
-        history.TailBytes >= GetTailLimit(stateBytes)
+        history.TailBytes >= Math.Max(AddTurnMargin(minBytes), GetTailLimit(stateBytes))
         || IsHistoryFull(history, stateBytes)
         || now - _deletedSince >= TimeSpan.FromSeconds(Math.Max(MinReclaimSeconds, stateBytes / ReclaimBytesPerSecond));
 
@@ -154,11 +189,20 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
         return bytes;
     }
 
+    /// <summary>
+    /// Raises the interval by a quarter. The applied volume only approximates the sizes of the log and the tail, so
+    /// without this margin, they could reach the interval just before the member's turn.
+    /// </summary>
+    private static long AddTurnMargin(long interval) => interval + (interval / 4);
+
+    private long GetLogLimit(long stateBytes) =>
+        Stagger(Math.Clamp(QuicklyReplayedBytes, stateBytes / StateBytesPerLogByte, stateBytes));
+
     private long GetTailLimit(long stateBytes) => Math.Max(minBytes, Stagger(stateBytes / StateBytesPerTailByte));
 
     /// <summary>
-    /// Gives members with consecutive IDs different fractions of a limit, from 9/16 to 16/16. They then rarely write a
-    /// large snapshot at the same time, which would slow down every quorum.
+    /// Gives members with consecutive IDs different fractions of a limit, from 9/16 to 16/16. A large snapshot can take
+    /// longer than a turn. With different limits, members still rarely write one at the same time.
     /// </summary>
     private long Stagger(long limit) => limit * (16 - ((self.Value - 1) % 8)) / 16;
 }

@@ -58,17 +58,11 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
 
-    /// <summary>How many commands have no command number yet.</summary>
-    public int UnnumberedCount => _unnumberedCommands.Count;
-
     /// <summary>How many requests were rejected because their source had used up its queue or its log space.</summary>
     public long BusyRejectionCount { get; private set; }
 
     /// <summary>Whether a command is waiting for its number, and fits in the window.</summary>
     public bool CanNumberCommand => FindNextThatFits(Window) is not null;
-
-    /// <summary>Whether the last call of <see cref="PrepareCommands"/> stopped at a full window.</summary>
-    public bool IsLimitedByWindow { get; private set; }
 
     /// <summary>Whether any command, with or without a number, is ready to be sent.</summary>
     public bool HasCommandsToSend =>
@@ -135,8 +129,6 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         {
             NumberNextCommand(queue, GetWindowShare(queue, window), unixMs, state, effects);
         }
-
-        IsLimitedByWindow = _unnumberedCommands.Next is not null;
 
         // All commands of this call share one array.
         ReadOnlyMemory<byte> bytes = _commandBuffer.ToArray();

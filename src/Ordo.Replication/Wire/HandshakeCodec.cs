@@ -11,7 +11,7 @@ namespace Ordo.Replication.Wire;
 public static class HandshakeCodec
 {
     /// <summary>The version of the peer protocol. Members with different versions do not connect.</summary>
-    public const byte PeerProtocolVersion = 30;
+    public const byte PeerProtocolVersion = 31;
 
     public const int MaxHandshakeBytes = 16 * 1024;
 

@@ -71,12 +71,11 @@ internal static class ServerProcess
         await using var stopRegistration = stop.Register(() => stopRequested.TrySetResult());
         try
         {
-            await using var heapLimiter = HeapGrowthLimiter.Start(options.Clock);
             await using var traces = TraceExporter.Start(options);
             await using var server = OrdoServer.Build(options, loggerFactory);
             await server.StartAsync(CancellationToken.None); // Startup is quick, so it need not be cancelable.
             await ReportListenAddressesAsync(options, server, onListening);
-            HeapGrowthLimiter.ReleaseStartupGarbage();
+            ReleaseStartupGarbage();
 
             await Task.WhenAny(stopRequested.Task, server.MemberStopReasonTask);
             await server.StopAsync();
@@ -93,6 +92,19 @@ internal static class ServerProcess
         void RequestStop(PosixSignalContext signal) => signal.Cancel = stopRequested.TrySetResult();
 
         static void IgnoreSignal(PosixSignalContext signal) => signal.Cancel = true;
+    }
+
+    /// <summary>
+    /// Returns the garbage of the startup to the system. An idle member would otherwise keep it for hours.
+    /// </summary>
+    private static void ReleaseStartupGarbage()
+    {
+        // This collection blocks all threads, which is brief only if the heap is small.
+        const long maxHeapBytes = 32L * 1024 * 1024;
+        if (GC.GetTotalMemory(forceFullCollection: false) < maxHeapBytes)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
     }
 
     /// <summary>Reports the listen addresses, even if the member is still waiting for other members.</summary>

@@ -64,6 +64,13 @@ public sealed class OrdoState : IStateView
     /// <inheritdoc/>
     public long ClusterTimeMs => _core.Progress.ClusterTimeMs;
 
+    /// <summary>
+    /// How many bytes the cluster has applied in its lifetime. Each log entry counts with its own size, or with the
+    /// size of the history that it has added if that is larger. All members agree on this value, so they can use it to
+    /// take turns at saving snapshots.
+    /// </summary>
+    public ulong AppliedVolume => _core.Progress.AppliedVolume;
+
     /// <inheritdoc/>
     public StateHash Hash => new(_tracker.ContentHash, _core.Progress.ResultChainHash);
 
@@ -152,7 +159,7 @@ public sealed class OrdoState : IStateView
         }
 
         _core.Origins.RecordApplied(origin);
-        var result = ExecuteEntry(header, command, events);
+        var result = ExecuteEntry(header, command, entry.Length, events);
         return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
     }
 
@@ -192,7 +199,7 @@ public sealed class OrdoState : IStateView
         var writer = new ByteWriter();
         CommandCodec.Encode(writer, origin, ClusterTimeMs, sessionRequestId: null, command, wallClockMs);
         var encoded = ReadCommand(writer.WrittenSpan, out var header);
-        return ExecuteEntry(header, encoded, events: null);
+        return ExecuteEntry(header, encoded, writer.Length, events: null);
     }
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
@@ -336,20 +343,25 @@ public sealed class OrdoState : IStateView
             : throw new MalformedCommandException(Position, entry.Length);
 
     /// <summary>Executes one command at the next position, or the commands of a batch at consecutive ones.</summary>
-    private CommandResult ExecuteEntry(in CommandHeader header, in EncodedCommand command, List<StateEvent>? events)
+    private CommandResult ExecuteEntry(
+        in CommandHeader header,
+        in EncodedCommand command,
+        int entryBytes,
+        List<StateEvent>? events
+    )
     {
         var context = new CommandContext(Position + 1, Math.Max(ClusterTimeMs, header.ClusterTimeMs))
         {
             WallClockMs = header.WallClockMs,
             Events = events,
         };
-        if (command.IsBatch)
-        {
-            return ExecuteBatch(header.Principal, command, context);
-        }
-
-        var result = ExecuteCommand(header.Principal, command, context);
-        AdvancePosition(count: 1, context.ClusterTimeMs, result);
+        var historyBytesBefore = _history.AddedBytes;
+        var result = command.IsBatch
+            ? ExecuteBatch(header.Principal, command, context)
+            : ExecuteCommand(header.Principal, command, context);
+        var count = result.Payload is BatchResults batch ? batch.Results.Count : 1;
+        var volume = Math.Max(entryBytes, _history.AddedBytes - historyBytesBefore);
+        AdvancePosition(count, context.ClusterTimeMs, result, volume);
         return result;
     }
 
@@ -363,9 +375,7 @@ public sealed class OrdoState : IStateView
             context = context with { LogPosition = context.LogPosition + 1 };
         }
 
-        var result = CommandResult.Ok(new BatchResults(results));
-        AdvancePosition(results.Length, context.ClusterTimeMs, result);
-        return result;
+        return CommandResult.Ok(new BatchResults(results));
     }
 
     private CommandResult ExecuteCommand(Principal sender, in EncodedCommand command, CommandContext context)
@@ -397,7 +407,7 @@ public sealed class OrdoState : IStateView
             return CommandResult.Forbidden;
         }
 
-        if (command.Decoded is { } decoded && LacksExtraPermission(user, decoded))
+        if (user is not null && command.Decoded is { } decoded && LacksExtraPermission(user, decoded))
         {
             return CommandResult.Forbidden;
         }
@@ -473,14 +483,19 @@ public sealed class OrdoState : IStateView
     /// Increases the count of applied commands, and adds the result and the new content hash to the running hash that
     /// members compare.
     /// </summary>
-    private void AdvancePosition(int count, long clusterTimeMs, in CommandResult result)
+    private void AdvancePosition(int count, long clusterTimeMs, in CommandResult result, long volume = 0)
     {
         _scratch.Clear();
         Registry.Results.Write(_scratch, result);
         _scratch.WriteUInt64(_tracker.ContentHash);
         _tracker.Work.CountParsing(_scratch.Length);
         var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
-        _core.Progress = new ApplyProgressRow(Position + (ulong)count, clusterTimeMs, chainHash);
+        _core.Progress = new ApplyProgressRow(
+            Position + (ulong)count,
+            clusterTimeMs,
+            chainHash,
+            AppliedVolume + (ulong)volume
+        );
     }
 }
 

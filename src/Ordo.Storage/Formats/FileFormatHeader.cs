@@ -13,7 +13,7 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
 
     public static readonly FileFormatHeader WalSegmentFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
-        20
+        21
     );
     public static readonly FileFormatHeader AtomicFileFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),

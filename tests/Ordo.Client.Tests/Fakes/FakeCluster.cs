@@ -177,26 +177,23 @@ internal sealed class FakeCluster
         item.RequestCase switch
         {
             RequestItem.RequestOneofCase.Next => IssueIds(item.Next),
-            RequestItem.RequestOneofCase.NextForKeys => IssueIdsForKeys(item.NextForKeys),
+            RequestItem.RequestOneofCase.NextGroup => IssueGroup(item.NextGroup),
             RequestItem.RequestOneofCase.AcquireLock => new() { AcquireLock = new() { Token = ++_lastToken } },
             RequestItem.RequestOneofCase.ReleaseLock => new() { ReleaseLock = new() },
             _ => throw new NotSupportedException($"The fake cluster does not support {item.RequestCase}."),
         };
 
-    /// <summary>Serves every key except the last one, which the client must therefore send again.</summary>
-    private ResponseItem IssueIdsForKeys(NextForKeysRequest request)
+    /// <summary>Rejects the second request for a full quota. The requests after it share one result.</summary>
+    private ResponseItem IssueGroup(NextGroupRequest group)
     {
-        var count = request.IdempotencyKeys.Count - 1;
-        var ids = IssueIds(new NextRequest { Name = request.Name, Count = (uint)count }).Next;
-        return new()
-        {
-            NextForKeys = new()
-            {
-                IssuedKeys = (1UL << count) - 1,
-                First = ids.First,
-                Step = 1,
-            },
-        };
+        var rest = new NextRequest { Name = group.Requests[0].Name, Count = (uint)group.Requests.Count - 2 };
+        NextGroupResult[] results =
+        [
+            new() { Next = IssueIds(group.Requests[0]).Next },
+            new() { Problem = CreateProblem(OrdoErrorCode.QuotaExceeded) },
+            new() { Next = IssueIds(rest).Next },
+        ];
+        return new() { NextGroup = new() { Results = { results } } };
     }
 
     private ResponseItem IssueIds(NextRequest request)

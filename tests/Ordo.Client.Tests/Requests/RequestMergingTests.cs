@@ -23,7 +23,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         Member.BeforeUnaryCallHook = _ => _mayConnect.Task;
         Member.OnNextIdRequestReceived = item =>
             _receivedItems.Enqueue(
-                (item.RequestNumber, Math.Max(item.Next?.Count ?? (uint)item.NextForKeys.IdempotencyKeys.Count, 1))
+                (item.RequestNumber, Math.Max(item.Next?.Count ?? (uint)item.NextGroup.Requests.Count, 1))
             );
     }
 
@@ -80,16 +80,40 @@ public sealed class RequestMergingTests : IAsyncLifetime
     [Theory]
     [InlineData(NextIdRequestHandling.ApplyAndDisconnect)]
     [InlineData(NextIdRequestHandling.ApplyAndReplyOutcomeUnknown)]
-    internal async Task Key_without_an_ID_is_sent_again_with_a_new_number(NextIdRequestHandling firstAttempt)
+    internal async Task Error_within_a_group_is_final_and_certain_even_after_an_attempt_in_doubt(
+        NextIdRequestHandling firstAttempt
+    )
     {
         HandleFirstItem(firstAttempt);
+        var calls = Enumerable.Range(0, 4).Select(key => Orders.NextAsync($"{key}").AsTask()).ToList();
+        _mayConnect.SetResult();
+
+        var ids = await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls[0], calls[2], calls[3]));
+
+        Assert.Equal([1, 2, 3], ids);
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => calls[1]);
+        Assert.Equal(OrdoErrorCode.QuotaExceeded, rejection.ErrorCode);
+        Assert.Equal([(4UL, 4U), (4UL, 4U)], _receivedItems);
+    }
+
+    [Fact]
+    public async Task Discarded_or_missing_result_within_a_group_is_an_unknown_outcome()
+    {
+        Member.NextIdReplyOverride = item =>
+        {
+            var problem = FakeCluster.CreateErrorReply(item, OrdoErrorCode.ResponseDiscarded).Problem;
+            Protocol.V1.NextGroupResult[] results = [new() { Problem = problem }];
+            return new()
+            {
+                RequestNumber = item.RequestNumber,
+                NextGroup = new() { Results = { results } },
+            };
+        };
         var calls = Enumerable.Range(0, 3).Select(key => Orders.NextAsync($"{key}").AsTask()).ToList();
         _mayConnect.SetResult();
 
-        var ids = await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls));
-
-        Assert.Equal([1, 2, 3], ids);
-        Assert.Equal([(3UL, 3U), (3UL, 3U), (4UL, 1U)], _receivedItems);
+        await Assert.AllAsync(calls, call => Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call));
+        Assert.Single(_receivedItems);
     }
 
     [Theory]

@@ -354,7 +354,7 @@ public sealed class WriteMachineTests
 
         public string? Result { get; private set; }
 
-        protected override void StoreResult(IMessage reply) { }
+        protected override void StoreResult(IMessage reply, int? index) { }
 
         public override void Complete(Exception? failure)
         {

@@ -208,6 +208,49 @@ public sealed class MemberHistoryTests
         cluster.RunUntil(() => cluster.TotalSnapshotsTaken == snapshots + MemberIds.Length, timeoutMs: 31_000);
     }
 
+    [Fact]
+    public void Members_take_turns_even_after_simultaneous_snapshots_a_restart_and_a_transfer()
+    {
+        var cluster = StartWithStoredKey(); // All members have just saved a snapshot, as for a backup.
+        var (leader, follower) = (cluster.LeaderId, cluster.FirstFollowerId);
+        var keyCount = 0;
+        AssertTurnsAreApart();
+
+        cluster.KillMemberWithPowerLoss(follower);
+        cluster.StartMember(follower);
+        AssertTurnsAreApart();
+
+        cluster.KillMemberWithPowerLoss(follower);
+        cluster.RunUntilSilentPeersTimeOut();
+        while (keyCount < 700)
+        {
+            AddKey();
+        }
+
+        cluster.StartMember(follower);
+        AssertTurnsAreApart();
+        Assert.NotEmpty(cluster.StoredSnapshotReplies);
+
+        void AddKey() => Run(cluster, leader, new NextIdsCommand("orders", IdempotencyKey: $"{keyCount++}"));
+
+        void AssertTurnsAreApart()
+        {
+            RunUntilEqual(cluster);
+            List<(MemberId Member, ulong Volume)> snapshots = [];
+            while (snapshots.Count < 7)
+            {
+                AddKey();
+                RunUntilEqual(cluster);
+                var savers = MemberIds.Where(id => cluster[id].State.History.TailBytes == 0);
+                snapshots.AddRange(savers.Select(id => (id, cluster[id].State.AppliedVolume)));
+            }
+
+            Assert.All(snapshots.Zip(snapshots.Skip(1)), pair =>
+                Assert.InRange((int)(pair.Second.Volume - pair.First.Volume), TailBytes / 4, TailBytes / 2)
+            );
+        }
+    }
+
     private static ThreeMemberCluster StartWithStoredKey(int voterCount = 3)
     {
         var cluster = new ThreeMemberCluster(TailBytes, voterCount);

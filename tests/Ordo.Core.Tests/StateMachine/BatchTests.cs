@@ -9,7 +9,7 @@ public sealed class BatchTests
 {
     private const string OriginAndTimesHex = "010101" + "0000";
     private const string BatchStartHex = "00" + "21" + "00";
-    private const string NextIdHex = "06000000" + "01" + "0161" + "010100";
+    private const string NextIdHex = "07000000" + "01" + "0161" + "01" + "010100";
     private const string ItemHex = "00" + "00" + NextIdHex;
 
     private static readonly NextIdsCommand NextId = new("a");
@@ -102,13 +102,13 @@ public sealed class BatchTests
     public void A_malformed_batch_changes_nothing(string hex) => AssertMalformed(hex);
 
     [Theory]
-    [InlineData("0000" + "0F000000" + "2100" + "01" + ItemHex)] // nested batch
+    [InlineData("0000" + "10000000" + "2100" + "01" + ItemHex)] // nested batch
     [InlineData("0000" + "03000000" + "03" + "0161")] // a kind that is not batchable
     [InlineData("0000" + "02000000" + "FF00")] // unknown kind
     [InlineData("0000" + "00000000")] // empty body
     [InlineData("0000" + "FFFFFFFF")] // negative length
-    [InlineData("0000" + "06000000" + "01" + "0161" + "000100")] // count 0
-    [InlineData("0000" + "07000000" + "01" + "0161" + "010100" + "00")] // trailing byte
+    [InlineData("0000" + "07000000" + "01" + "0161" + "01" + "000100")] // count 0
+    [InlineData("0000" + "08000000" + "01" + "0161" + "01" + "010100" + "00")] // trailing byte
     [InlineData("0000" + "04000000" + "81" + "0120" + "01")] // a space as lock name
     [InlineData("01000101" + "00" + NextIdHex)] // session 0
     [InlineData("00" + "010007" + NextIdHex)] // a fence without a lock name
@@ -160,20 +160,20 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public void The_largest_batches_are_far_below_the_size_limit_of_a_command() =>
+    public void The_largest_batches_are_below_the_size_limit_of_a_command() =>
         Assert.All(CreateLargestCommands(), command =>
         {
             var item = new BatchItem(
                 command with
                 {
-                    Fence = new CommandFence(command.TargetName, long.MaxValue),
+                    Fence = command is NextGroupCommand ? null : new CommandFence(command.TargetName, long.MaxValue),
                 },
                 new SessionRequestId(long.MaxValue, long.MaxValue, long.MaxValue)
             );
             var batch = new BatchCommand([.. Enumerable.Repeat(item, BatchCommand.MaxItems)]);
 
             Assert.True(command.FitsInBatch);
-            Assert.InRange(_driver.EncodeCommand(FirstOrigin, batch).Length, 1, CommandCodec.MaxCommandBytes / 4);
+            Assert.InRange(_driver.EncodeCommand(FirstOrigin, batch).Length, 1, CommandCodec.MaxCommandBytes * 2 / 3);
         });
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class BatchTests
                 .Default.Commands.Where(definition => definition.IsBatchable)
                 .Select(definition => definition.Kind)
                 .Order(),
-            commands.Select(command => command.GetDefinition().Kind).Order()
+            commands.Select(command => command.GetDefinition().Kind).Distinct().Order()
         );
         Assert.All(commands, command =>
         {
@@ -277,7 +277,12 @@ public sealed class BatchTests
         return
         [
             new NextIdsCommand(text, SequenceRules.MaxIdsPerCommand, IdempotencyKey: text),
-            new NextIdsForKeysCommand(text, [.. Enumerable.Repeat(text, Count)]),
+            new NextGroupCommand([
+                .. Enumerable.Repeat(
+                    new IssueNumbersCommand(text, Date, 1, text, new string('X', SeriesRules.MaxLength), new('€', 100)),
+                    Count
+                ),
+            ]),
             new IssueNumbersCommand(text, Date, Count, text) { Series = new string('X', SeriesRules.MaxLength) },
             CreatePublish(Count, BatchCommand.MaxPayloadBytesPerItem / Count) with
             {

@@ -55,12 +55,16 @@ public sealed class CommandCodecTests
     public void Encoding_matches_the_documented_format()
     {
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "05" + "01" + KeyHex,
+            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "01" + "05" + "01" + KeyHex,
             new NextIdsCommand("a", 5, true, "k")
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "01" + "00" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "01" + "01" + "00" + "00",
             new NextIdsCommand("a", 1, false)
+        );
+        AssertEncodingAfterHeader(
+            "01" + "0161" + "02" + "0101" + KeyHex + "0101" + KeyHex,
+            NextGroupTests.ForKeys("a", "k", "k")
         );
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "00" + "02" + "0161" + "0A" + "02" + "E807",

@@ -20,7 +20,7 @@ internal static class CommandSamples
     private static Command[] LargestCommands =>
         [
             new NextIdsCommand(Name, SequenceRules.MaxIdsPerCommand, IdempotencyKey: Key),
-            new NextIdsForKeysCommand(Name, [Key], CreateIfMissing: false),
+            NextGroupTests.ForKeys(Name, Key, Key),
             new CreateSequenceCommand(Name, MaxInt64, SequenceRules.MaxStep, IdempotencyKeyRules.MaxRetentionMs),
             new AdvanceSequenceCommand(Name, Key, Text),
             Resume.Omitted(Name, MaxInt64),

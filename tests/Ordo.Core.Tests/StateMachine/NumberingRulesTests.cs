@@ -19,9 +19,7 @@ public sealed class NumberingRulesTests
             new NextIdsCommand("a b"),
             new NextIdsCommand("a", Count: 0),
             new NextIdsCommand("a", IdempotencyKey: "a b"),
-            new NextIdsForKeysCommand("a b", ["k"]),
-            new NextIdsForKeysCommand("a", []),
-            new NextIdsForKeysCommand("a", ["k", "a b"]),
+            NextGroupTests.ForKeys("a b", "k", "l"),
             new AdvanceSequenceCommand("a b", "1"),
             new SetKeyRetentionCommand("a b", IdempotencyKeyRules.MinRetentionMs),
             Issue with
@@ -92,7 +90,7 @@ public sealed class NumberingRulesTests
     [InlineData("order")]
     public void Encoded_request_with_an_invalid_name_or_key_is_rejected(string text)
     {
-        Command[] requests = [new NextIdsForKeysCommand("name", ["order"]), Issue with { IdempotencyKey = "order" }];
+        Command[] requests = [NextGroupTests.ForKeys("name", "k", "order"), Issue with { IdempotencyKey = "order" }];
         foreach (var request in requests)
         {
             var bytes = new StateMachineDriver().EncodeCommand(new Origin(new MemberId(1), 1, 1), request);

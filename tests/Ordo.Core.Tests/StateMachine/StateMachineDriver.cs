@@ -209,7 +209,9 @@ internal static class StateInspectionExtensions
     public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {
         var progressHash = new RecordTracker();
-        progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash));
+        progressHash.Add(
+            new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash, state.AppliedVolume)
+        );
         var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
         if (number > 0)
         {

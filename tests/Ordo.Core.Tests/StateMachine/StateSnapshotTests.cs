@@ -194,12 +194,12 @@ public sealed class StateSnapshotTests
         driver.Apply(new CreateSequenceCommand("c", StartId: 6));
         driver.Apply(new DeleteSequenceCommand("c"));
 
-        var request = Convert.FromHexString($"01 026162 02 01 016B {KeyDigestHex}".Replace(" ", ""));
+        var request = Convert.FromHexString($"01 026162 01 02 01 016B {KeyDigestHex}".Replace(" ", ""));
         var digest = FormatUInt64AsHex(Hash64.Compute(request));
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),
-            $"01 0500000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            $"01 0500000000000000 E803000000000000 {FormatHashAndVolumeAsHex(driver.State)}",
             "02 01",
             "03 01000000 0100000000000000 0500000000000000",
             SectionHeaderHex("quotas"),
@@ -241,7 +241,7 @@ public sealed class StateSnapshotTests
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),
-            $"01 0300000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            $"01 0300000000000000 E803000000000000 {FormatHashAndVolumeAsHex(driver.State)}",
             "02 01",
             "03 01000000 0100000000000000 0300000000000000",
             SectionHeaderHex("quotas"),
@@ -273,7 +273,7 @@ public sealed class StateSnapshotTests
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),
-            $"01 0600000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            $"01 0600000000000000 E803000000000000 {FormatHashAndVolumeAsHex(driver.State)}",
             "02 01",
             "03 01000000 0100000000000000 0600000000000000",
             SectionHeaderHex("quotas"),
@@ -313,7 +313,7 @@ public sealed class StateSnapshotTests
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),
-            $"01 0200000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            $"01 0200000000000000 E803000000000000 {FormatHashAndVolumeAsHex(driver.State)}",
             "02 01",
             "03 01000000 0100000000000000 0200000000000000",
             SectionHeaderHex("quotas"),
@@ -339,8 +339,11 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("18" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("19" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
+
+    private static string FormatHashAndVolumeAsHex(OrdoState state) =>
+        FormatUInt64AsHex(state.Hash.ResultChainHash) + FormatUInt64AsHex(state.AppliedVolume);
 
     /// <summary>Returns the value size and the hash of a bucket that has only the key "k".</summary>
     private static string FormatKeyTotalsAsHex(ulong scope, long expiresAtMs, string valueHex)

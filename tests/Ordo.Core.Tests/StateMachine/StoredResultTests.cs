@@ -13,7 +13,7 @@ public sealed class StoredResultTests
         Command[] commands =
         [
             new CreateSequenceCommand("a", StartId: 5, Step: 3),
-            new NextIdsForKeysCommand("a", ["x", "y"]),
+            NextGroupTests.ForKeys("a", "x", "y", "x"),
             new AdvanceSequenceCommand("a", "100"),
             new AdvanceSequenceCommand("r", "unrecognized"),
             new AdvanceSequenceCommand("r", "A-99999999"),

@@ -21,7 +21,7 @@ public sealed class StorageFormatTests
         }
 
         var file = disk.ReadAllBytes("wal-0000000000000001.log");
-        Assert.Equal("4F52444F2D57414C" + "14000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F2D57414C" + "15000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
         Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));

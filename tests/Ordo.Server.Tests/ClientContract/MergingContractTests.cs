@@ -38,6 +38,54 @@ public sealed class MergingContractTests : IAsyncLifetime
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Each_document_keeps_its_own_date_series_reference_and_error(Transport transport)
+    {
+        var invoices = _clients.GetClient(transport).GetSequence("invoices");
+        await invoices.CreateAsync(new SequenceOptions { Format = "{series}-{yyyy}-{id}", Period = NumberPeriod.Year });
+        await invoices.ClosePeriodAsync("2025");
+        (string Series, int Year, string Reference, string Expected)[] documents =
+        [
+            ("A", 2026, "first", "A-2026-{0}"),
+            ("A", 2025, "closed", $"{OrdoErrorCode.PeriodClosed}"),
+            ("B", 2026, "other series", "B-2026-{0}"),
+            ("A", 2026, "two\nlines", $"{OrdoErrorCode.Invalid}"),
+            ("A", 2026, new string('x', 101), $"{OrdoErrorCode.Invalid}"),
+            ("A", 2027, new string('ü', 100), "A-2027-{0}"),
+        ];
+        var rounds = Enumerable.Range(1, 50).SelectMany(round => documents, (round, document) => (round, document));
+
+        var results = await Task.WhenAll(rounds.Select((call, index) => IssueAsync(call.document, $"{index}")));
+
+        Assert.Equal(rounds.Select(call => call.document.Expected.Replace("{0}", $"{call.round}")), results);
+        var entries = await invoices.ListEntriesAsync().ToListAsync();
+        Assert.Equal(150, entries.Count);
+        foreach (var entry in entries)
+        {
+            var index = int.Parse(entry.IdempotencyKey!);
+            Assert.Equal(
+                (results[index], documents[index % documents.Length].Reference),
+                (entry.Number, entry.Reference)
+            );
+        }
+
+        async Task<string> IssueAsync((string Series, int Year, string Reference, string) document, string key)
+        {
+            try
+            {
+                var date = new DateOnly(document.Year, 6, 1);
+                return (
+                    await invoices.WithSeries(document.Series).NextNumberAsync(date, key, document.Reference)
+                ).Number;
+            }
+            catch (OrdoRejectedException rejection)
+            {
+                return $"{rejection.ErrorCode}";
+            }
+        }
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Each_key_of_an_unknown_sequence_is_rejected(Transport transport)
     {
         var orders = _clients.GetClient(transport).GetSequence("orders", mustExist: true);

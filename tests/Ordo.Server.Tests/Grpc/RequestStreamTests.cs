@@ -65,6 +65,35 @@ public sealed class RequestStreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Group_cannot_reach_a_sequence_that_its_sender_may_not_use()
+    {
+        var admin = await CreateUserAndGetAuthHeaderAsync(_member.Api, "root", "admin");
+        var (header, credential) = await CreateUserAndGetAuthHeaderAsync(_member.Api, "app", "write", admin);
+        await _member.Api.PatchAsync("/v1/users/app", """{"permissions":{"write":["a"]}}""", admin);
+        string[][] groups =
+        [
+            ["a", "b"],
+            ["b", "a"],
+            [],
+            ["a"],
+            ["a", "a"],
+        ];
+
+        var replies = await ExecuteAsync(
+            groups.Select(names => new RequestItem
+            {
+                NextGroup = new() { Requests = { names.Select(name => new NextRequest { Name = name }) } },
+            }),
+            [new(header, credential)]
+        );
+
+        Assert.Equal(
+            ["invalid", "forbidden", "forbidden", "invalid", "2"],
+            replies.Select(reply => reply.Problem?.Code ?? $"{reply.NextGroup.Results.Single().Next.Last}")
+        );
+    }
+
+    [Fact]
     public async Task Low_disk_space_rejects_messages_but_not_their_neighbors()
     {
         await TestCluster.ReportLowDiskSpaceAsync(_member.Server);

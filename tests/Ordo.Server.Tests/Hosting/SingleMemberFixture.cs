@@ -43,7 +43,6 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             {
                 MemberId = 1,
                 Clock = Clock,
-                UsesGroupCommit = false,
                 VolumeBytes = long.MaxValue, // The member then adds no command to the log to lower the disk budget.
                 Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
                 DataDirectory = _temporaryDataFolder.Path,

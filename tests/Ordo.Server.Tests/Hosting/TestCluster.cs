@@ -80,7 +80,6 @@ internal sealed class TestCluster : IAsyncDisposable
                 Members = [.. MemberConfigEntries],
                 DataDirectory = MemberConfigEntries[id - 1].Data,
                 Clock = Clock,
-                UsesGroupCommit = false,
                 VolumeBytes = long.MaxValue, // The member then adds no command to the log to lower the disk budget.
                 DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = IsSingleMember

@@ -47,7 +47,7 @@ internal static class CounterWorkload
 
     /// <summary>
     /// Starts several keyed writes at once through one .NET client, which merges them into one request. One of them
-    /// repeats an earlier key, so the client also has to send a part of that request again on its own.
+    /// repeats an earlier key, so the group has a replayed number between new ones.
     /// </summary>
     public static async Task RunBurstsAsync(WorkloadClient client, DotNetApi api, Func<Counter> pickCounter)
     {

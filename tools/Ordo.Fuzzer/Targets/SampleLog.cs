@@ -152,7 +152,9 @@ internal sealed class SampleLog
         log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key"));
         log.Append(new CreateTopicCommand("t", default));
         log.Append(new NextIdsCommand("b", IdempotencyKey: "key"));
-        log.Append(new NextIdsForKeysCommand("b", ["key", "other", "other"]));
+        log.Append(
+            new NextGroupCommand([new NextIdsCommand("b", 1, true, "key"), new NextIdsCommand("b", 1, true, "new")])
+        );
         log.Append(ChangeConfigurationCommand.Create(log.State, new byte[1]));
         log.Append(new SetBudgetsCommand(log.State.Quotas.Memory.UsedBytes, log.State.Quotas.Disk.UsedBytes));
         log.Append(new IssueNumbersCommand("a", date));

@@ -19,7 +19,7 @@ internal static class AuditChecker
         {
             _ when before.Target is not null => added == (before.Target == after.Target ? 0 : 1),
             _ when result.Status != CommandStatus.Ok || result.IsReplayed => added == 0,
-            NextIdsCommand or NextIdsForKeysCommand or IssueNumbersCommand or PublishCommand => added == 0,
+            NextIdsCommand or NextGroupCommand or IssueNumbersCommand or PublishCommand => added == 0,
             ChangeConfigurationCommand => true, // It can change several members.
             _ => added is 0 or 1,
         };

@@ -16,31 +16,35 @@ internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope
     public bool IssuesNewIds =>
         Envelope.Command is NextIdsCommand && Result is { Status: CommandStatus.Ok, IsReplayed: false };
 
-    /// <summary>Returns an equivalent execution for each key that a merged command has served.</summary>
-    /// <param name="state">The state after the command.</param>
-    public IEnumerable<CommandExecution> SplitByKey(IStateView state)
+    /// <summary>
+    /// Returns an equivalent execution for each request of a <see cref="NextGroupCommand"/>. Returns none for any other
+    /// command, or if the group was rejected as a whole.
+    /// </summary>
+    public IReadOnlyList<CommandExecution> SplitGroup()
     {
-        if (
-            Envelope.Command is not NextIdsForKeysCommand command
-            || Result is not { Payload: IdsForKeys ids, IsReplayed: false }
-        )
+        if (Envelope.Command is not NextGroupCommand group || Result.Payload is not GroupResults results)
         {
-            yield break;
+            return [];
         }
 
-        foreach (var (index, key) in command.Keys.Where((_, i) => (ids.IssuedKeys & (1UL << i)) != 0).Index())
+        var split = NextGroupCommand.SplitRuns(results).ToList();
+        if (split.Count != group.Requests.Count)
         {
-            var id = ids.FirstId + (index * ids.Step);
-            state.Sequences.TryGetIdempotencyKeyInfo(command.Name, key, state.ClusterTimeMs, out var stored);
-            yield return this with
-            {
-                Envelope = Envelope with
-                {
-                    Command = new NextIdsCommand(command.Name, 1, command.CreateIfMissing, key),
-                    SessionRequestId = null,
-                },
-                Result = CommandResult.Ok(new IssuedIds(id, id, ids.Step, stored.ExpiresAtMs)),
-            };
+            throw new InvariantViolationException(
+                nameof(ExactlyOnceChecker),
+                $"a group of {group.Requests.Count} requests got {split.Count} results at position {Position}"
+            );
         }
+
+        return
+        [
+            .. group.Requests.Zip(split, (request, result) =>
+                this with
+                {
+                    Envelope = Envelope with { Command = request, SessionRequestId = null },
+                    Result = Result.IsReplayed ? result with { Replay = Result.Replay } : result,
+                }
+            ),
+        ];
     }
 }

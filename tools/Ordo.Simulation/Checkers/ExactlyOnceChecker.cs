@@ -225,6 +225,10 @@ internal sealed class ExactlyOnceChecker
         {
             throw CreateViolation($"session {request.SessionId} accepted a request after it had ended");
         }
+        else if (execution.Result is { Replay: ReplaySource.Session, Payload: GroupResults })
+        {
+            CheckReplayedGroup(request, execution);
+        }
         else if (
             execution.Result.Replay == ReplaySource.Session
             || (execution.Result.IsReplayed && FindExecution(request) is not null)
@@ -243,6 +247,20 @@ internal sealed class ExactlyOnceChecker
                 $"request {request.RequestNumber} of session {request.SessionId} took effect twice, again at "
                     + $"position {execution.Position}"
             );
+        }
+    }
+
+    /// <summary>A replay may divide the runs of a group, and withholds the numbers of a trimmed period.</summary>
+    private void CheckReplayedGroup(SessionRequestId request, CommandExecution replay)
+    {
+        var description = $"a part of request {request.RequestNumber} of session {request.SessionId}";
+        var original = FindExecution(request) ?? throw CreateViolation($"{description} was replayed but never applied");
+        foreach (var (first, repeated) in original.SplitGroup().Zip(replay.SplitGroup()))
+        {
+            if (repeated.Result.Status != CommandStatus.ResponseDiscarded)
+            {
+                CheckSameResult(first, repeated.Result, description);
+            }
         }
     }
 

@@ -252,7 +252,6 @@ internal sealed class InvariantCheckers
         BatchEquivalenceChecker.CheckResult(execution, entryResult);
         LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
         SnapshotEquivalenceChecker?.OnCommandApplied(bytes, execution, _referenceState.Hash);
-        _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
         var auditAfter = AuditChecker.Observe(envelope.Command, _referenceState);
         AuditChecker.OnCommandApplied(execution, auditBefore, auditAfter);
         _unrecordedChangeChecker.OnCommandApplied(execution, auditAfter.RecordCount - auditBefore.RecordCount);
@@ -264,7 +263,7 @@ internal sealed class InvariantCheckers
         CheckBudgetProposer(envelope);
         ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
         CheckResult(execution);
-        foreach (var request in execution.SplitByKey(_referenceState))
+        foreach (var request in execution.SplitGroup())
         {
             CheckResult(request);
         }
@@ -272,6 +271,7 @@ internal sealed class InvariantCheckers
 
     private void CheckResult(CommandExecution execution)
     {
+        _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {

@@ -69,7 +69,8 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         var key = next.IdempotencyKey!;
         var used = _completedCommands.OfType<NextIdsCommand>().LastOrDefault(other => other.Name == next.Name);
-        var merged = new NextIdsForKeysCommand(next.Name, [used?.IdempotencyKey ?? key, key, key, $"{key}-other"]);
+        string[] keys = [used?.IdempotencyKey ?? key, key, key, $"{key}-other"];
+        var merged = new NextGroupCommand([.. keys.Select(other => next with { IdempotencyKey = other })]);
         request.MayHaveBeenApplied = true;
         request.AttemptsInFlight++;
         SendCommand(PickHost(), merged, sessionRequestId: null, (_, _, _) =>

@@ -39,13 +39,8 @@ internal static class ProtocolTranslator
     public static Command ToCommand(RequestItem item) =>
         item switch
         {
-            { Next: { } next } => new NextIdsCommand(
-                next.Name,
-                next.HasCount ? (int)next.Count : 1,
-                !next.MustExist,
-                next.HasIdempotencyKey ? next.IdempotencyKey : null
-            ),
-            { NextForKeys: { } keyed } => new NextIdsForKeysCommand(keyed.Name, [.. keyed.IdempotencyKeys]),
+            { Next: { } next } => ToCommand(next),
+            { NextGroup: { } group } => new NextGroupCommand([.. group.Requests.Select(ToCommand)]),
             _ => new PublishCommand(
                 item.Publish.Name,
                 [.. item.Publish.Messages.Select(ToContent)],
@@ -71,15 +66,7 @@ internal static class ProtocolTranslator
                     Step = ids.Step,
                 },
             },
-            IdsForKeys ids => new()
-            {
-                NextForKeys = new()
-                {
-                    IssuedKeys = ids.IssuedKeys,
-                    First = ids.FirstId,
-                    Step = ids.Step,
-                },
-            },
+            GroupResults group => new() { NextGroup = new() { Results = { group.Results.Select(ToGroupResult) } } },
             PublishedOffsets offsets => new()
             {
                 Publish = new() { First = offsets.FirstOffset, Last = offsets.LastOffset },
@@ -117,6 +104,20 @@ internal static class ProtocolTranslator
         }
 
         return status;
+    }
+
+    private static Command ToCommand(NextRequest next)
+    {
+        var (count, key) = (next.HasCount ? (int)next.Count : 1, next.HasIdempotencyKey ? next.IdempotencyKey : null);
+        return PeriodRule.TryParseDate(next.Date, out var date)
+            ? new IssueNumbersCommand(next.Name, date, count, key, Reference: next.HasReference ? next.Reference : null)
+            : new NextIdsCommand(next.Name, count, !next.MustExist, key);
+    }
+
+    private static NextGroupResult ToGroupResult(CommandResult result)
+    {
+        var reply = ToReply(AttemptOutcome.Completed, result);
+        return reply.Problem is null ? new() { Next = reply.Next } : new() { Problem = reply.Problem };
     }
 
     private static MessageContent ToContent(Protocol.V1.NewMessage message) =>

@@ -83,7 +83,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
         var name = PickSequenceName();
         var scratch = $"scratch-{ClientNumber}-{_scratchSequenceIndex}";
-        switch (Random.Next(8))
+        switch (Random.Next(10))
         {
             case 0:
                 return () =>
@@ -99,16 +99,32 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
                 return () => CreateWrite(new NextRequest { Name = name, Count = (uint)PickIdCount() });
             case 4:
                 return () => CreateWrite(new NextRequest { Name = name });
+            case 5 or 6:
+                return () => CreateWrite(PickDocumentRequest());
             default:
                 return () => CreateWrite(PickKeyedRequest(name));
         }
     }
 
-    /// <summary>A used key gets no ID from a merged request, so the client has to send it again on its own.</summary>
+    /// <summary>Sometimes repeats a request, so that a group mixes new keys and used ones.</summary>
     private NextRequest PickKeyedRequest(string name) =>
         Random.NextBool(0.15) && _completedKeyedRequests.FindLast(request => request.Name == name) is { } used
             ? used
             : new NextRequest { Name = name, IdempotencyKey = $"{ClientNumber}-{++_keyCount}" };
+
+    /// <summary>The dates differ within a group, and belong to two years.</summary>
+    private NextRequest PickDocumentRequest()
+    {
+        var request = PickKeyedRequest(DocumentNumberingClient.RegisterName);
+        if (!request.HasDate)
+        {
+            string[] dates = ["2026-12-30", "2026-12-31", "2027-01-01", "2027-01-01"];
+            request.Date = dates[Random.Next(dates.Length)];
+            request.Reference = $"order-{_keyCount}";
+        }
+
+        return request;
+    }
 
     private Func<SimulatedWrite> PickKindOfTopicWrite() =>
         Random.Next(12) switch

@@ -41,11 +41,11 @@ internal sealed class SimulatedWrite : PendingRequest
     public void RecordAttempt(SessionRequestId id) =>
         _attempts.Add((id with { LowestPendingRequestNumber = 0 }, IndexInGroup ?? 0));
 
-    protected override void StoreResult(IMessage reply) =>
+    protected override void StoreResult(IMessage reply, int? index) =>
         _received = Payload switch
         {
-            NextRequest => RequestMerger.ReadIds(reply, IndexInGroup).First,
-            PublishRequest => RequestMerger.ReadOffsets(reply, IndexInGroup).First,
+            NextRequest => RequestMerger.ReadIds(reply, index).First,
+            PublishRequest => RequestMerger.ReadOffsets(reply, index).First,
             _ => null,
         };
 
@@ -81,7 +81,7 @@ internal sealed class SimulatedWrite : PendingRequest
 
         var expected = execution.Result.Payload switch
         {
-            _ when Payload is NextRequest { HasIdempotencyKey: true } keyed => _world
+            _ when Payload is NextRequest { HasIdempotencyKey: true, HasDate: false } keyed => _world
                 .Checkers.ExactlyOnceChecker.GetExecution(keyed.Name, keyed.IdempotencyKey)
                 .Result.Ids.FirstId,
             IssuedIds ids => ids.FirstId + (index * ids.Step),
@@ -108,15 +108,15 @@ internal sealed class SimulatedWrite : PendingRequest
         foreach (var (id, index) in _attempts)
         {
             var execution = _world.Checkers.ExactlyOnceChecker.FindExecution(id);
-            if (
-                execution is { Result.Status: CommandStatus.Ok }
-                && execution.Envelope.SessionRequestId!.Value.Nonce == id.Nonce
-            )
+            if (execution?.Envelope.SessionRequestId!.Value.Nonce != id.Nonce)
             {
-                if (execution.Result.Payload is not IdsForKeys ids || (ids.IssuedKeys & (1UL << index)) != 0)
-                {
-                    yield return (execution, index);
-                }
+                continue;
+            }
+
+            var (own, indexInResult) = execution.SplitGroup() is [_, ..] split ? (split[index], 0) : (execution, index);
+            if (own.Result.Status == CommandStatus.Ok)
+            {
+                yield return (own, indexInResult);
             }
         }
     }

@@ -140,7 +140,8 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     private void SendItem(RequestItem item, SessionRequestId id)
     {
         var stream = _stream;
-        world.Counters.MergedKeyedRequests += item.NextForKeys is null ? 0 : 1;
+        world.Counters.MergedKeyedRequests += item.NextGroup?.Requests is [{ HasDate: false }, ..] ? 1 : 0;
+        world.Counters.MergedDocumentRequests += item.NextGroup?.Requests is [{ HasDate: true }, ..] ? 1 : 0;
         SendCommand(
             ProtocolTranslator.ToCommand(item),
             id,

@@ -61,10 +61,8 @@ internal sealed partial class CommandGenerator
                 CreateIfMissing: _random.NextBool(0.8),
                 PickOptionalIdempotencyKey()
             )),
-            (2, _ => new NextIdsForKeysCommand(
-                PickPlainSequenceName(),
-                [PickIdempotencyKey(_random), PickIdempotencyKey(_random), PickIdempotencyKey(_random)]
-            )),
+            (2, _ => GenerateIdGroup()),
+            (2, _ => GenerateDocumentGroup()),
             (2, _ => GenerateCreateSequence()),
             (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName(), Purge: _random.NextBool(0.5))),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
@@ -353,6 +351,30 @@ internal sealed partial class CommandGenerator
             )
         );
         return _generatedIssueNumbersCommands[^1];
+    }
+
+    private NextGroupCommand GenerateIdGroup()
+    {
+        var request = new NextIdsCommand(PickPlainSequenceName());
+        return new([
+            .. Enumerable.Range(0, 3).Select(_ => request with { IdempotencyKey = PickIdempotencyKey(_random) }),
+        ]);
+    }
+
+    private NextGroupCommand GenerateDocumentGroup()
+    {
+        var first = GenerateIssueNumbers() with { Count = 1 };
+        var others = Enumerable
+            .Range(0, 3)
+            .Select(_ =>
+                first with
+                {
+                    DocumentDate = _random.NextBool(0.7) ? first.DocumentDate : GetCurrentDocumentDate(),
+                    IdempotencyKey = first.IdempotencyKey is null ? null : PickIdempotencyKey(_random),
+                    Series = _random.NextBool(0.7) ? first.Series : PickSeries(first.RegisterName),
+                }
+            );
+        return new([first, .. others]);
     }
 
     /// <summary>Repeats a request with an idempotency key. Its period may have been trimmed.</summary>

@@ -53,6 +53,7 @@ internal sealed class SimulationCounters
     public long UserQuotaRejections;
     public long DiskBudgetRejections;
     public long MergedKeyedRequests;
+    public long MergedDocumentRequests;
     public long SilentMembersLeft;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;

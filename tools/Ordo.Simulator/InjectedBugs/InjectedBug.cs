@@ -37,6 +37,7 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("trim-drops-unexpired-key"),
         new("document-key-expires-before-its-entry"),
         new("period-cache-ignores-date"),
+        new("group-repeats-document-number"),
         new("unknown-period-not-suspended"),
         new("new-sequence-not-suspended"),
         new("first-batch-resumes"),

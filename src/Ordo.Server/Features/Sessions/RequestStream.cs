@@ -229,9 +229,14 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
     }
 
-    /// <summary>Returns an upper bound. The last number of a range is the longest.</summary>
+    /// <summary>
+    /// Returns an upper bound. The last number of a range is the longest. A group counts with its whole size, because
+    /// it can also have many error messages.
+    /// </summary>
     private static int CountFormattedChars(ResponseItem reply) =>
-        reply.Next?.Numbers is [.., var last] numbers ? numbers.Count * last.Length : 0;
+        reply.Next?.Numbers is [.., var last] numbers
+            ? numbers.Count * last.Length
+            : reply.NextGroup?.CalculateSize() ?? 0;
 
     /// <summary>Keeps a request for a batch. A large or traced request gets a command of its own.</summary>
     private void Collect(ExecuteRequest frame, StreamRequest request, ActivityContext trace)

@@ -18,21 +18,8 @@ internal abstract class StreamRequest(RequestItem item, Command command)
     /// <summary>The memory of the longest formatted number, as a string and on the wire.</summary>
     private const int BytesPerNumber = 400;
 
-    /// <summary>Only a stream carries this request. It has no rpc of its own.</summary>
-    private static readonly CommandOperation<NextForKeysRequest, NextForKeysResponse> NextForKeys = new()
-    {
-        ToCommand = request => new NextIdsForKeysCommand(request.Name, request.IdempotencyKeys, !request.MustExist),
-        ToReply = (_, result) =>
-        {
-            var ids = result.GetPayload<IdsForKeys>();
-            return new NextForKeysResponse
-            {
-                IssuedKeys = ids.IssuedKeys,
-                First = ids.FirstId,
-                Step = ids.Step,
-            };
-        },
-    };
+    private const string OwnSessionMessage =
+        "An item cannot have a session of its own. Set the session_id of the ExecuteRequest instead.";
 
     public ulong Number { get; } = item.RequestNumber;
 
@@ -52,9 +39,7 @@ internal abstract class StreamRequest(RequestItem item, Command command)
             { Next: { } next } => Create(item, next, next.Fence, SequenceOperations.Next, static reply =>
                 new() { Next = reply }
             ),
-            { NextForKeys: { } keyed } => Create(item, keyed, fence: null, NextForKeys, static reply =>
-                new() { NextForKeys = reply }
-            ),
+            { NextGroup: { } group } => GroupRequest.Create(item, group),
             { Publish: { } publish } => Create(item, publish, publish.Fence, MessageOperations.Publish, static reply =>
                 new() { Publish = reply }
             ),
@@ -92,7 +77,7 @@ internal abstract class StreamRequest(RequestItem item, Command command)
         item switch
         {
             { Next.Session: not null } or { Publish.Session: not null } or { ReleaseLock.Session: not null } =>
-                "An item cannot have a session of its own. Set the session_id of the ExecuteRequest instead.",
+                OwnSessionMessage,
             { AcquireLock.Wait: not null } =>
                 "An item cannot wait for a lock. Set enqueue, and then call GetLockGrant.",
             _ => null,
@@ -104,12 +89,57 @@ internal abstract class StreamRequest(RequestItem item, Command command)
             { Publish: { } publish } => BytesPerItem
                 + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
                 + MessageOperations.EstimateObjectBytes(publish),
-            { NextForKeys: { } keyed } => BytesPerItem
-                * Math.Clamp(keyed.IdempotencyKeys.Count, 1, NextIdsForKeysCommand.MaxKeys),
+            { NextGroup: { } group } => BytesPerItem
+                * Math.Clamp(group.Requests.Count, 1, NextGroupCommand.MaxRequests),
             { Next: { HasDate: true } next } => BytesPerItem
                 + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
             _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
         };
+
+    /// <summary>Several requests for the operation <see cref="SequenceOperations.Next"/>, as one command.</summary>
+    private sealed class GroupRequest(RequestItem item, NextGroupCommand group) : StreamRequest(item, group)
+    {
+        public static GroupRequest Create(RequestItem item, NextGroupRequest group)
+        {
+            var commands = new Command[group.Requests.Count];
+            string? violation = null;
+            for (var i = 0; i < commands.Length; i++)
+            {
+                var request = group.Requests[i];
+                commands[i] = SequenceOperations.Next.ToCommand(request).WithFence(request.Fence);
+                violation ??= request.Session is null ? SequenceOperations.Next.Validate!(request) : OwnSessionMessage;
+            }
+
+            return new GroupRequest(item, new NextGroupCommand(commands)) { Violation = violation };
+        }
+
+        public override ResponseItem ToReply(in CommandResult result)
+        {
+            if (result.Payload is not GroupResults results)
+            {
+                return ToReply(CommandErrors.FromResult(result, Command));
+            }
+
+            var reply = new NextGroupResponse();
+            var next = 0;
+            foreach (var run in results.Results)
+            {
+                reply.Results.Add(
+                    run.Status == CommandStatus.Ok
+                        ? new NextGroupResult { Next = SequenceMapper.ToNextResponse(group.TargetName, run) }
+                        : new NextGroupResult
+                        {
+                            Problem = CommandErrors.FromResult(run, group.Requests[next]).ToProblem(),
+                        }
+                );
+                next += NextGroupCommand.CountRequests(run);
+            }
+
+            return new ResponseItem { RequestNumber = Number, NextGroup = reply };
+        }
+
+        public override Command? FindUndo(in CommandResult result) => null;
+    }
 
     private sealed class TypedRequest<TRequest, TReply>(
         RequestItem item,

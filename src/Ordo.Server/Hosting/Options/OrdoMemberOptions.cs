@@ -304,9 +304,6 @@ public sealed record OrdoMemberOptions
     /// <summary>Why this member must not become part of a new cluster, or null. It is set at startup.</summary>
     internal string? InitializationRefusal { get; set; }
 
-    /// <summary>Tests with a stopped clock turn off group commit, which waits for the clock.</summary>
-    internal bool UsesGroupCommit { get; set; } = true;
-
     /// <summary>Replaces the measured size of the volume, so that tests do not depend on the machine's disk.</summary>
     internal long? VolumeBytes { get; set; }
 

@@ -18,7 +18,7 @@ internal sealed class CommandLatencyRecorder(
     public static string GetOperationName(Command command) =>
         command switch
         {
-            NextIdsCommand or NextIdsForKeysCommand => "next",
+            NextIdsCommand or NextGroupCommand { Requests: [NextIdsCommand, ..] } => "next",
             PublishCommand => "publish",
             RenewLeasesCommand => "keepalive",
             AcquireLockCommand => "acquire",
@@ -30,7 +30,7 @@ internal sealed class CommandLatencyRecorder(
     {
         for (var i = 0; i < command.RequestCount; i++)
         {
-            Record(i, result.ForRequest(i).Status == CommandStatus.Ok ? null : RejectedErrorType);
+            Record(i, IsRejected(result.ForRequest(i)) ? RejectedErrorType : null);
         }
 
         caller.OnCompleted(result, position);
@@ -54,6 +54,10 @@ internal sealed class CommandLatencyRecorder(
             FailureKind.Rejected => RejectedErrorType,
             _ => "outcome-unknown",
         };
+
+    /// <remarks>A group counts as one request, which is rejected if any part of it is.</remarks>
+    private static bool IsRejected(CommandResult result) =>
+        result.Status != CommandStatus.Ok || (result.Payload is GroupResults group && group.Results.Any(IsRejected));
 
     private void Record(int requestIndex, string? errorType)
     {

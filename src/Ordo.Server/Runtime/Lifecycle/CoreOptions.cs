@@ -56,7 +56,6 @@ internal static class CoreOptions
         new()
         {
             LogBackend = options.LogBackend.Factory,
-            UsesGroupCommit = options.UsesGroupCommit,
             VolumeBytes = GetVolumeBytes(options, disk),
             SnapshotIntervalBytes = options.SnapshotIntervalBytes,
             MaxPendingCommands = options.MaxPendingRequests,

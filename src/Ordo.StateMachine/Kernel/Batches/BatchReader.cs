@@ -7,11 +7,14 @@ namespace Ordo.StateMachine;
 internal ref struct BatchReader
 {
     private readonly ModuleSet _modules;
+    private readonly Command?[]? _decodedItems;
     private ByteReader _fields;
+    private int _nextIndex;
 
     public BatchReader(scoped in EncodedCommand batch, ModuleSet modules)
     {
         _modules = modules;
+        _decodedItems = batch.DecodedItems;
         _fields = new ByteReader(batch.Fields);
         Count = _fields.ReadBoundedVarInt32(BatchCommand.MaxItems);
     }
@@ -19,16 +22,18 @@ internal ref struct BatchReader
     public int Count { get; }
 
     /// <summary>Returns whether a batch and all of its commands are complete and valid.</summary>
-    public static bool IsValid(in EncodedCommand batch, ModuleSet modules)
+    /// <param name="items">The commands that validation has decoded, so that they need not be decoded again.</param>
+    public static bool IsValid(in EncodedCommand batch, ModuleSet modules, out Command?[] items)
     {
         var reader = new BatchReader(batch, modules);
-        for (var remaining = reader.Count; remaining > 0; remaining--)
+        items = new Command?[reader.Count];
+        for (var i = 0; i < items.Length; i++)
         {
             var isValid =
                 reader.TryRead(out var command)
                 && command.Definition.IsBatchable
                 && (command.SessionRequestId?.Validate() ?? command.Fence?.Validate()) is null
-                && command.HasValidFields(modules, out _);
+                && command.HasValidFields(modules, out items[i]);
             if (!isValid)
             {
                 return false;
@@ -72,7 +77,12 @@ internal ref struct BatchReader
 
     /// <summary>Reads the next of the <see cref="Count"/> commands of a valid batch.</summary>
     public EncodedCommand ReadNext() =>
-        TryRead(out var command) ? command : throw new UnreachableException("A malformed batch has passed validation.");
+        TryRead(out var command)
+            ? command with
+            {
+                Decoded = _decodedItems?[_nextIndex++],
+            }
+            : throw new UnreachableException("A malformed batch has passed validation.");
 
     private bool TryRead(out EncodedCommand command)
     {

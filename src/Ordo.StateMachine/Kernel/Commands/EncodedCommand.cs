@@ -25,11 +25,11 @@ internal readonly ref struct EncodedCommand
     /// <summary>The bytes that <see cref="Command.WriteFields"/> wrote.</summary>
     public ReadOnlySpan<byte> Fields { get; private init; }
 
-    /// <summary>
-    /// The command object that was decoded during validation. Null if the bytes were validated without decoding, or
-    /// are part of a batch.
-    /// </summary>
-    public Command? Decoded { get; private init; }
+    /// <summary>The command object that was decoded during validation, or null if validation needed none.</summary>
+    public Command? Decoded { get; init; }
+
+    /// <summary>For a batch, the <see cref="Decoded"/> value of each of its commands.</summary>
+    public Command?[]? DecodedItems { get; private init; }
 
     public bool IsBatch => Definition == BatchCommand.Definition;
 
@@ -45,12 +45,20 @@ internal readonly ref struct EncodedCommand
         var reader = new ByteReader(bytes);
         header = CommandHeader.Read(ref reader);
         var body = reader.ReadBytes(reader.RemainingBytes);
+        if (
+            !TrySplit(body, header.SessionRequestId, header.Fence, modules, out command)
+            || bytes.Length > CommandCodec.MaxCommandBytes
+        )
+        {
+            return false;
+        }
+
         Command? decoded = null;
-        var isValid =
-            TrySplit(body, header.SessionRequestId, header.Fence, modules, out command)
-            && bytes.Length <= CommandCodec.MaxCommandBytes
-            && command.HasValidFields(modules, out decoded);
-        command = command with { Decoded = decoded };
+        Command?[]? items = null;
+        var isValid = command.IsBatch
+            ? BatchReader.IsValid(command, modules, out items)
+            : command.HasValidFields(modules, out decoded);
+        command = command with { Decoded = decoded, DecodedItems = items };
         return isValid;
     }
 
@@ -78,15 +86,11 @@ internal readonly ref struct EncodedCommand
         return definition is not null && !reader.HasFailed;
     }
 
+    /// <summary>Validates a command that is not a batch.</summary>
     /// <param name="decoded">The command, if validation had to decode it.</param>
     public bool HasValidFields(ModuleSet modules, out Command? decoded)
     {
         decoded = null;
-        if (IsBatch)
-        {
-            return BatchReader.IsValid(this, modules);
-        }
-
         if (Definition.ValidateInPlace is { } validate)
         {
             return validate(TargetName, Fields);

@@ -42,12 +42,15 @@ internal sealed class ResultCodec
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if the result is malformed.</summary>
-    public CommandResult Read(ref ByteReader reader)
+    public CommandResult Read(ref ByteReader reader) => Read(ref reader, isInGroup: false);
+
+    private CommandResult Read(ref ByteReader reader, bool isInGroup)
     {
         var status = (CommandStatus)reader.ReadByte();
         var replay = (ReplaySource)reader.ReadByte();
         var kind = reader.ReadByte();
-        var payload = _definitionsByKind[kind]?.Decode(ref reader);
+        var isGroup = kind == GroupResults.Definition.Kind && !isInGroup;
+        var payload = isGroup ? ReadGroup(ref reader) : _definitionsByKind[kind]?.Decode(ref reader);
         var isUnknownPayload = payload is null && kind != NoPayloadKind;
         if (status == CommandStatus.None || !Enum.IsDefined(status) || !Enum.IsDefined(replay) || isUnknownPayload)
         {
@@ -58,5 +61,16 @@ internal sealed class ResultCodec
         {
             Replay = replay,
         };
+    }
+
+    private GroupResults ReadGroup(ref ByteReader reader)
+    {
+        var results = new CommandResult[reader.ReadByte()];
+        foreach (ref var result in results.AsSpan())
+        {
+            result = Read(ref reader, isInGroup: true);
+        }
+
+        return new GroupResults(results);
     }
 }

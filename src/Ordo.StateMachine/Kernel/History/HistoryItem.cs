@@ -75,13 +75,6 @@ public readonly record struct HistoryKey(ulong Scope, ulong Partition, ulong Off
 /// <param name="Value">The bytes that the item's module has stored. They never change.</param>
 public readonly record struct HistoryItem(HistoryKey Key, long Stamp, ReadOnlyMemory<byte> Value)
 {
-    /// <summary>
-    /// Returns the value in an array of its own. A value from the tail is a slice of a large shared block. A reply that
-    /// waits for a slow client would otherwise keep that whole block in memory.
-    /// </summary>
-    internal ReadOnlyMemory<byte> DetachValue() =>
-        MemoryMarshal.TryGetArray(Value, out var bytes) && bytes.Count == bytes.Array?.Length ? Value : Value.ToArray();
-
     internal ulong ComputeHash()
     {
         ReadOnlySpan<ulong> header = [Key.Scope, Key.Partition, Key.Offset, (ulong)Stamp];

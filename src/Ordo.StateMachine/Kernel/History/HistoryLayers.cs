@@ -10,7 +10,16 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class HistoryLayers
 {
+    /// <summary>A larger tail is not reused, because an idle member would keep its memory.</summary>
+    private const long MaxReusedTailBytes = 32 * 1024 * 1024;
+
     private readonly List<FrozenTail> _frozen = [];
+
+    /// <summary>
+    /// A stored tail whose memory the next tail takes over. That saves allocating and growing large arrays, and the
+    /// full garbage collections that they cause.
+    /// </summary>
+    private MemoryHistory? _spare;
 
     internal HistoryLayers() => Reader = Tail;
 
@@ -38,9 +47,12 @@ public sealed class HistoryLayers
         UpdateReader();
     }
 
-    /// <summary>Frees the frozen tails that the store now contains.</summary>
+    /// <summary>Frees the frozen tails that the store now contains. No other thread may still read them.</summary>
     public void ReleaseStoredTails()
     {
+        _spare ??= _frozen
+            .Find(static tail => tail is { IsStored: true, Items.SizeBytes: <= MaxReusedTailBytes })
+            ?.Items;
         _frozen.RemoveAll(static tail => tail.IsStored);
         UpdateReader();
     }
@@ -51,7 +63,8 @@ public sealed class HistoryLayers
         if (TailBytes > 0)
         {
             _frozen.Add(new FrozenTail(Tail));
-            Tail = new MemoryHistory();
+            Tail = _spare is null ? new MemoryHistory() : new MemoryHistory(recycled: _spare);
+            _spare = null;
             UpdateReader();
         }
     }

@@ -49,25 +49,21 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
 
     public HistoryCounts Counts { get; private set; }
 
+    /// <summary>
+    /// The size in memory of all items that this instance has added. Only its increase is replicated.
+    /// </summary>
+    public long AddedBytes { get; private set; }
+
     public long? NextExpiryAtMs => _bucketsByExpiry.Count > 0 ? _bucketsByExpiry.Min.Stamp : null;
 
-    /// <summary>Adds a record at an offset that has none. The caller must have checked the quota.</summary>
+    /// <summary>Starts to add records and permanent keys. The caller must have checked the quota.</summary>
     /// <param name="stamp">
-    /// The record is deleted when <see cref="Trim"/> raises the watermark above this value. Within a partition, a
+    /// The items are deleted when <see cref="Trim"/> raises the watermark above this value. Within a partition, a
     /// record at a higher offset must not have a lower stamp, so that trimming removes records only from the start.
     /// </param>
-    public void AddRecord(
-        string scope,
-        ulong partition,
-        ulong offset,
-        long stamp,
-        ReadOnlyMemory<byte> value,
-        ulong owner
-    )
-    {
-        var key = new HistoryKey(GetOrCreateScope(scope), partition, offset);
-        Add(HistoryTable.Records, new HistoryItem(key, stamp, value), stamp, owner);
-    }
+    /// <returns>A writer, to which the caller must add at least one item before disposing of it.</returns>
+    public Writer BeginWriting(string scope, long stamp, ulong owner) =>
+        new(this, new BucketId(GetOrCreateScope(scope), stamp, owner));
 
     /// <summary>Appends messages. The caller must have checked the quota.</summary>
     /// <param name="stamp">
@@ -89,11 +85,9 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         foreach (var value in values)
         {
             var item = new HistoryItem(new HistoryKey(id.Scope, Partition: 0, (ulong)offset++), stamp, buffer[value]);
-            Layers.Tail.Add(HistoryTable.Messages, item);
-            hashSum += item.ComputeHash();
+            hashSum += AddToTail(HistoryTable.Messages, item);
         }
 
-        tracker.Work.CountRecords(values.Length);
         tracker.Work.CountBytes(buffer.Length);
         AddToBucket(new UsageBucket(id, new HistoryCounts { Messages = values.Length }, buffer.Length, hashSum));
     }
@@ -121,16 +115,6 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
     }
 
-    /// <summary>
-    /// Adds an idempotency key that does not expire. The key must not exist yet. Pass the stamp of the record that the
-    /// key refers to, so that both are deleted together.
-    /// </summary>
-    public void AddPermanentKey(string scope, KeyDigest digest, long stamp, ReadOnlyMemory<byte> value, ulong owner)
-    {
-        var key = ToKey(GetOrCreateScope(scope), digest);
-        Add(HistoryTable.PermanentKeys, new HistoryItem(key, stamp, value), stamp, owner);
-    }
-
     /// <summary>Adds keys that <see cref="FindExpiringKey"/> does not find, and returns when they expire.</summary>
     /// <param name="values">Where the value of each key is in <paramref name="buffer"/>.</param>
     public long AddExpiringKeys(
@@ -151,21 +135,15 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         for (var i = 0; i < digests.Length; i++)
         {
             var item = new HistoryItem(ToKey(id.Scope, digests[i]), expiresAtMs, buffer[values[i]]);
-            Layers.Tail.Add(HistoryTable.ExpiringKeys, item);
-            hashSum += item.ComputeHash();
+            hashSum += AddToTail(HistoryTable.ExpiringKeys, item);
         }
 
-        tracker.Work.CountRecords(digests.Length);
         AddToBucket(new UsageBucket(id, new HistoryCounts { ExpiringKeys = digests.Length }, buffer.Length, hashSum));
         return expiresAtMs;
     }
 
-    /// <summary>
-    /// Checks up to 64 expiring keys at once. If bit i of the result is clear, the key at index i is certainly new. If
-    /// it is set, the key was stored once but may have expired, so the caller must check it with
-    /// <see cref="FindExpiringKey"/>.
-    /// </summary>
-    public ulong FindPossiblyKnownKeys(string scope, ReadOnlySpan<KeyDigest> digests)
+    /// <summary>Checks up to 64 keys at once. Bit i of the result is set if the key at index i is in use.</summary>
+    public ulong FindKnownKeys(HistoryTable table, string scope, ReadOnlySpan<KeyDigest> digests, long timeMs)
     {
         if (!_scopes.TryGetValue(scope, out var row))
         {
@@ -179,7 +157,24 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
 
         tracker.Work.CountRecords(keys.Length);
-        return Layers.Reader.FindPresent(HistoryTable.ExpiringKeys, keys);
+        var present = Layers.Reader.FindPresent(table, keys);
+
+        // A store may still contain a key that has expired or was trimmed. Members differ in that, so it must not
+        // affect the result.
+        var known = 0UL;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            if ((present & (1UL << i)) != 0)
+            {
+                var item =
+                    table == HistoryTable.ExpiringKeys
+                        ? FindExpiringKey(scope, digests[i], timeMs)
+                        : FindPermanentKey(scope, digests[i]);
+                known |= item is null ? 0 : 1UL << i;
+            }
+        }
+
+        return known;
     }
 
     public HistoryItem? FindPermanentKey(string scope, KeyDigest digest) =>
@@ -410,11 +405,13 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         return row.Id;
     }
 
-    private void Add(HistoryTable table, in HistoryItem item, long bucketStamp, ulong owner)
+    /// <summary>Returns the hash of the item, which the caller must add to its bucket.</summary>
+    private ulong AddToTail(HistoryTable table, in HistoryItem item)
     {
         Layers.Tail.Add(table, item);
-        var id = new BucketId(item.Key.Scope, bucketStamp, owner);
-        AddToBucket(new UsageBucket(id, HistoryCounts.One(table), item.Value.Length, item.ComputeHash()));
+        AddedBytes += MemoryHistory.BytesPerItem + item.Value.Length;
+        tracker.Work.CountRecords(1);
+        return item.ComputeHash();
     }
 
     private void AddToBucket(in UsageBucket added)
@@ -486,4 +483,30 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
             LastScope = _lastScope.Row.Id,
             ClusterTimeMs = core.Progress.ClusterTimeMs,
         };
+
+    /// <summary>Adds items to one bucket. It updates the bucket's row only once, when it is disposed.</summary>
+    public ref struct Writer(HistoryModule history, BucketId bucket)
+    {
+        private HistoryCounts _counts;
+        private long _valueBytes;
+        private ulong _hashSum;
+
+        /// <summary>Adds a record at an offset that has none.</summary>
+        public void AddRecord(ulong partition, ulong offset, ReadOnlyMemory<byte> value) =>
+            Add(HistoryTable.Records, new HistoryKey(bucket.Scope, partition, offset), value);
+
+        /// <summary>Adds a new idempotency key, which is deleted together with the records of this writer.</summary>
+        public void AddPermanentKey(KeyDigest digest, ReadOnlyMemory<byte> value) =>
+            Add(HistoryTable.PermanentKeys, ToKey(bucket.Scope, digest), value);
+
+        public readonly void Dispose() => history.AddToBucket(new UsageBucket(bucket, _counts, _valueBytes, _hashSum));
+
+        private void Add(HistoryTable table, HistoryKey key, ReadOnlyMemory<byte> value)
+        {
+            var item = new HistoryItem(key, bucket.Stamp, value);
+            _hashSum += history.AddToTail(table, item);
+            _counts = _counts.Plus(HistoryCounts.One(table));
+            _valueBytes += value.Length;
+        }
+    }
 }

@@ -16,7 +16,7 @@ public sealed class LayeredHistory(IHistoryReader newer, IHistoryReader older) :
     /// consumer that reads the end of a topic therefore does not touch the disk.
     /// </remarks>
     public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
-        table == HistoryTable.Messages && !isDescending && newer.Find(table, start) is not null
+        table == HistoryTable.Messages && !isDescending && newer.FindPresent(table, [start]) != 0
             ? newer.Scan(table, start, isDescending)
             : Merge(newer.Scan(table, start, isDescending), older.Scan(table, start, isDescending), isDescending);
 

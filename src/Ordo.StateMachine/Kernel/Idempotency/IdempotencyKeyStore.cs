@@ -40,29 +40,6 @@ internal sealed class IdempotencyKeyStore(HistoryModule history, QuotaTable quot
     }
 
     /// <summary>
-    /// Reduces a list of up to 64 keys to the new ones. It removes each key that is already stored, and each repetition
-    /// of a key within the list.
-    /// </summary>
-    /// <returns>A bit mask, in which bit i is set if the key that was at index i remains.</returns>
-    public ulong KeepNew(string scope, ref Span<KeyDigest> keys, long timeMs)
-    {
-        var possiblyKnown = history.FindPossiblyKnownKeys(scope, keys);
-        var (kept, count) = (0UL, 0);
-        for (var i = 0; i < keys.Length; i++)
-        {
-            var isKnown = (possiblyKnown & (1UL << i)) != 0 && Find(scope, keys[i], timeMs) is not null;
-            if (!isKnown && !keys[..count].Contains(keys[i]))
-            {
-                keys[count++] = keys[i];
-                kept |= 1UL << i;
-            }
-        }
-
-        keys = keys[..count];
-        return kept;
-    }
-
-    /// <summary>
     /// Stores keys, and returns the cluster time at which they expire. The keys must be distinct and not stored yet.
     /// </summary>
     /// <param name="step">

@@ -64,3 +64,21 @@ internal readonly record struct KeyDigest(UInt128 Value)
     private static KeyDigest Read(ref ByteReader reader) =>
         new(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64()));
 }
+
+/// <summary>The idempotency key in the fields of an encoded command.</summary>
+/// <param name="Range">Where the text of the key is in those fields.</param>
+/// <param name="Digest">Null if the command has no key.</param>
+internal readonly record struct EncodedKey(Range Range, KeyDigest? Digest)
+{
+    /// <summary>Reads what <see cref="KeyDigest.WriteKey"/> wrote.</summary>
+    public static EncodedKey Read(scoped ref ByteReader fields)
+    {
+        var text = KeyDigest.ReadKey(ref fields, out var digest);
+        fields.Input.Overlaps(text, out var start);
+        return new EncodedKey(start..(start + text.Length), digest);
+    }
+
+    /// <summary>Returns the text of the key, or null if the command has none.</summary>
+    public string? GetText(ReadOnlySpan<byte> fields) =>
+        Digest is null ? null : Encoding.ASCII.GetString(fields[Range]);
+}

@@ -13,7 +13,7 @@ public sealed class StateSnapshot
     /// <summary>
     /// The version of the overall snapshot layout. Each section has a separate version for its records.
     /// </summary>
-    public const byte FormatVersion = 24;
+    public const byte FormatVersion = 25;
 
     /// <summary>
     /// The number of buffered bytes at which the snapshot writer outputs a chunk. This size allows efficient writes,

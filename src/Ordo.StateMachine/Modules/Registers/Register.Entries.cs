@@ -24,18 +24,25 @@ internal sealed partial class Register
 
     public bool IsTrimmed(DateOnly periodStart) => periodStart < Row.TrimmedBefore;
 
-    /// <summary>Raises a counter to the end of its next entry. The caller has checked the series and quota.</summary>
-    public void AddEntry(in PeriodRow period, in RegisterEntry entry, KeyDigest? key, ulong user, ByteWriter scratch)
+    /// <summary>Raises a counter to the end of its next entries. The caller has checked the series and quota.</summary>
+    /// <param name="entries">Consecutive entries with the same kind, document date and key retention.</param>
+    public void AddEntries(
+        in PeriodRow period,
+        ReadOnlySpan<(RegisterEntry Entry, KeyDigest? Key)> entries,
+        ulong user,
+        ByteWriter scratch
+    )
     {
-        var date = entry.DocumentDate;
+        var last = entries[^1].Entry;
+        var date = last.DocumentDate;
         SetPeriod(
-            period.AddToCount(entry.Kind, entry.Count) with
+            period.AddToCount(last.Kind, last.LastId - period.LastIssuedId) with
             {
                 FirstNumberDate = period.HasIssuedNumbers ? period.FirstNumberDate : date,
-                LastIssuedId = entry.LastId,
+                LastIssuedId = last.LastId,
                 LastNumberDate = date,
                 LastDocumentDate = date > period.LastDocumentDate ? date : period.LastDocumentDate,
-                KeyRetentionEndsAtMs = Math.Max(period.KeyRetentionEndsAtMs, entry.KeyRetentionEndsAtMs),
+                KeyRetentionEndsAtMs = Math.Max(period.KeyRetentionEndsAtMs, last.KeyRetentionEndsAtMs),
             }
         );
         if (IsTrimmed(period.PeriodStartDate))
@@ -43,28 +50,25 @@ internal sealed partial class Register
             return; // An operator has raised the counter. A trimmed period stores nothing else.
         }
 
-        var (name, stamp) = (Row.RegisterName, period.PeriodStartDate.DayNumber);
-        scratch.Clear();
-        entry.WriteTo(scratch);
-        _history.AddRecord(name, GetEntryPartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
-        if (entry.IsRange)
-        {
-            _history.AddRecord(
-                name,
-                GetRangePartition(period),
-                (ulong)entry.LastId,
-                stamp,
-                scratch.WrittenMemory,
-                user
-            );
-        }
-
-        if (key is { } digest)
+        var (partition, seriesIndex) = (GetEntryPartition(period), Series.FindIndex(period.Series));
+        using var writer = _history.BeginWriting(Row.RegisterName, period.PeriodStartDate.DayNumber, user);
+        foreach (var (entry, key) in entries)
         {
             scratch.Clear();
-            scratch.WriteVarUInt64((ulong)Series.FindIndex(period.Series));
-            scratch.WriteVarUInt64((ulong)entry.LastId);
-            _history.AddPermanentKey(name, digest, stamp, scratch.WrittenMemory, user);
+            entry.WriteTo(scratch);
+            writer.AddRecord(partition, (ulong)entry.LastId, scratch.WrittenMemory);
+            if (entry.IsRange)
+            {
+                writer.AddRecord(GetRangePartition(period), (ulong)entry.LastId, scratch.WrittenMemory);
+            }
+
+            if (key is { } digest)
+            {
+                scratch.Clear();
+                scratch.WriteVarUInt64((ulong)seriesIndex);
+                scratch.WriteVarUInt64((ulong)entry.LastId);
+                writer.AddPermanentKey(digest, scratch.WrittenMemory);
+            }
         }
     }
 
@@ -92,7 +96,7 @@ internal sealed partial class Register
         {
             Reason = reason,
         };
-        AddEntry(period, range, key: null, context.OwnerUserId, scratch);
+        AddEntries(period, [(range, null)], context.OwnerUserId, scratch);
     }
 
     /// <summary>Voids a number. With date order, the period's last date is reset to that of a valid number.</summary>
@@ -105,10 +109,13 @@ internal sealed partial class Register
     public void AddVoid(in RegisterNumber number, in VoidEntry entry, ulong user, ByteWriter scratch)
     {
         var period = number.Period.AddToCount(number.Entry.Kind, -1).AddToCount(RegisterEntryKind.Void, 1);
-        var (name, stamp) = (Row.RegisterName, period.PeriodStartDate.DayNumber);
         scratch.Clear();
         entry.WriteTo(scratch);
-        _history.AddRecord(name, GetVoidPartition(period), (ulong)entry.Id, stamp, scratch.WrittenMemory, user);
+        using (var writer = _history.BeginWriting(Row.RegisterName, period.PeriodStartDate.DayNumber, user))
+        {
+            writer.AddRecord(GetVoidPartition(period), (ulong)entry.Id, scratch.WrittenMemory);
+        }
+
         SetPeriod(Row.EnforcesDateOrder ? period with { LastDocumentDate = FindLastValidDate(period) } : period);
     }
 

@@ -1,7 +1,6 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -197,16 +196,9 @@ public sealed record IssueNumbersCommand(
     string? IdempotencyKey = null,
     string Series = "",
     string? Reference = null
-) : RegisterCommand(RegisterName)
+) : RegisterCommand(RegisterName), INumberCommand
 {
-    internal static CommandDefinition<IssueNumbersCommand> Definition { get; } =
-        new(kind: 82, Permission.Write, static (name, ref reader) =>
-            IssueNumbersFields.Read(ref reader).ToCommand(name)
-        )
-        {
-            ValidateInPlace = IssueNumbersFields.IsValid,
-            IsBatchable = true,
-        };
+    internal static CommandDefinition Definition { get; } = NumberRequests<IssueNumbersFields>.Define(kind: 82);
 
     public override bool FitsInBatch => Count <= BatchCommand.MaxRecordsPerItem;
 
@@ -226,7 +218,9 @@ public sealed record IssueNumbersCommand(
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer)
+    internal override void WriteFields(ByteWriter writer) => NextGroupCommand.WriteSingle(writer, this);
+
+    void INumberCommand.WriteRequest(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
@@ -319,55 +313,39 @@ public sealed record TrimRegisterCommand(string RegisterName, string ThroughPeri
     internal override void WriteFields(ByteWriter writer) => writer.WriteString(ThroughPeriodName);
 }
 
-/// <summary>
-/// The fields of an <see cref="IssueNumbersCommand"/>, read directly from the encoded bytes without allocating.
-/// </summary>
-internal readonly ref struct IssueNumbersFields
+/// <summary>The fields of an <see cref="IssueNumbersCommand"/>.</summary>
+/// <param name="Series">The series, or an empty string.</param>
+/// <param name="Reference">The reference, or an empty string.</param>
+internal readonly record struct IssueNumbersFields(
+    DateOnly DocumentDate,
+    int Count,
+    EncodedKey Key,
+    string Series,
+    string Reference
+) : INumberRequest<IssueNumbersFields>
 {
-    public DateOnly DocumentDate { get; private init; }
-
-    public int Count { get; private init; }
-
-    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
-    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
-
-    public KeyDigest? IdempotencyKeyDigest { get; private init; }
-
-    /// <summary>The series, or an empty string. Only this field and the reference allocate.</summary>
-    public string Series { get; private init; }
-
-    /// <summary>The reference, or an empty string.</summary>
-    public string Reference { get; private init; }
-
-    public static IssueNumbersFields Read(scoped ref ByteReader reader) =>
-        new()
-        {
-            DocumentDate = NumberFormatRow.ReadDate(ref reader),
-            Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
-            IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
-            IdempotencyKeyDigest = digest,
-            Series = SeriesRules.Read(ref reader),
-            Reference = reader.ReadString(),
-        };
-
-    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
-    {
-        var reader = new ByteReader(fields);
-        var request = Read(ref reader);
-        return reader.IsFullyConsumed
-            && ResourceNameRules.IsValid(name)
-            && PeriodRule.ValidateDate(request.DocumentDate) is null
-            && request.Count > 0
-            && (request.Reference.Length == 0 || SequenceRules.ValidateReference(request.Reference) is null)
-            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
-    }
-
-    public IssueNumbersCommand ToCommand(string name) =>
+    public static IssueNumbersFields Read(ref ByteReader fields) =>
         new(
+            NumberFormatRow.ReadDate(ref fields),
+            fields.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
+            EncodedKey.Read(ref fields),
+            SeriesRules.Read(ref fields),
+            fields.ReadString()
+        );
+
+    public bool IsValid() =>
+        PeriodRule.ValidateDate(DocumentDate) is null
+        && (Reference.Length == 0 || SequenceRules.ValidateReference(Reference) is null);
+
+    public bool CanShareRunWith(in IssueNumbersFields other) =>
+        DocumentDate == other.DocumentDate && Series == other.Series;
+
+    public Command ToCommand(string name, ReadOnlySpan<byte> fields) =>
+        new IssueNumbersCommand(
             name,
             DocumentDate,
             Count,
-            IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey),
+            Key.GetText(fields),
             Series,
             Reference.Length == 0 ? null : Reference
         );

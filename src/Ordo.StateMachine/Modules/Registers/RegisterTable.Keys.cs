@@ -1,3 +1,4 @@
+using System;
 using System.Linq;
 
 namespace Ordo.StateMachine;
@@ -26,6 +27,12 @@ internal sealed partial class RegisterTable
     /// </summary>
     public override CommandResult ReviseStoredResult(Command command, in CommandResult result)
     {
+        if (result.Payload is GroupResults group)
+        {
+            var revised = NextGroupCommand.SplitRuns(group).Select(own => ReviseStoredResult(command, own));
+            return result with { Payload = new GroupResults([.. revised]) };
+        }
+
         if (result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids })
         {
             return result;
@@ -53,15 +60,27 @@ internal sealed partial class RegisterTable
         return stored is not null;
     }
 
-    /// <summary>Returns the answer to a request whose key is in use, or null if the request has no such key.</summary>
-    private static CommandResult? ReplayOrRejectKeyReuse(Register register, in IssueNumbersFields request, long timeMs)
+    public ulong FindKnownKeys(in EncodedCommand command, ReadOnlySpan<KeyDigest> keys, long timeMs) =>
+        _sequences.Find(command.TargetName) is { } sequence
+            ? services.History.FindKnownKeys(HistoryTable.PermanentKeys, sequence.Row.Name, keys, timeMs)
+            : 0;
+
+    public CommandResult? ReplayOrRejectKeyReuse(
+        in EncodedCommand command,
+        in IssueNumbersFields request,
+        CommandContext context
+    )
     {
-        if (register.FindByKey(request.IdempotencyKeyDigest) is not { } stored)
+        if (
+            _sequences.Find(command.TargetName)?.NumberRegister is not { } register
+            || register.FindByKey(request.Key.Digest) is not { } stored
+        )
         {
             return null;
         }
 
-        if (IsRetry(register, stored, request.ToCommand(register.Row.RegisterName), timeMs))
+        var issue = (IssueNumbersCommand)request.ToCommand(register.Row.RegisterName, command.Fields);
+        if (IsRetry(register, stored, issue, context.ClusterTimeMs))
         {
             return CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
         }

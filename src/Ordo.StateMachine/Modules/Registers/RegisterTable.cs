@@ -2,7 +2,6 @@ using System;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -12,13 +11,17 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed partial class RegisterTable(ModuleServices services, SequenceTable sequences)
     : StateModule,
-        IRegistersView
+        IRegistersView,
+        INumberIssuer<IssueNumbersFields>
 {
     private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly SequenceTable _sequences = sequences;
     private readonly ByteWriter _scratch = new();
+    private readonly (RegisterEntry, KeyDigest?)[] _newEntries = new (RegisterEntry, KeyDigest?)[
+        NextGroupCommand.MaxRequests
+    ];
 
     public override string SectionName => "registers";
 
@@ -27,7 +30,10 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddInPlaceCommand(IssueNumbersCommand.Definition, IssueNumbers);
+        registry.AddInPlaceCommand(
+            IssueNumbersCommand.Definition,
+            new NumberRequests<IssueNumbersFields>(this).Execute
+        );
         registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
@@ -69,14 +75,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
                 ? execute(register, command, context)
                 : CommandResult.FromStatus(GetMissingStatus(command.RegisterName));
 
-    /// <summary>
-    /// Issues the next numbers in the period of the document date, or returns the stored result if the idempotency key
-    /// was used before. A rejected command changes nothing.
-    /// </summary>
-    private CommandResult IssueNumbers(in EncodedCommand command, CommandContext context)
+    /// <remarks>The document date selects the period. Each request gets an entry of its own.</remarks>
+    public CommandResult Issue(in EncodedCommand command, ReadOnlySpan<IssueNumbersFields> run, CommandContext context)
     {
-        var reader = new ByteReader(command.Fields);
-        var request = IssueNumbersFields.Read(ref reader);
         var sequence = _sequences.Find(command.TargetName);
         if (sequence?.NumberRegister is not { } register)
         {
@@ -85,41 +86,50 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
                 : rejection;
         }
 
-        if (ReplayOrRejectKeyReuse(register, request, context.ClusterTimeMs) is { } stored)
+        var (requestedDate, countPerRequest, firstKey, series, _) = run[0];
+        var count = run.Length * countPerRequest;
+        var periodKey = register.GetPeriodKey(requestedDate, series);
+        var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
+        var usage = RegisterFootprint.ForCounterChange(periodKey);
+        foreach (ref readonly var request in run)
         {
-            return stored;
+            var keyLength = command.Fields[request.Key.Range].Length;
+            usage = usage.Plus(RegisterFootprint.ForRecord(context, request.Reference, keyLength));
         }
 
-        var periodKey = register.GetPeriodKey(request.DocumentDate, request.Series);
-        var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
-        var usage = RegisterFootprint
-            .ForRecord(context, request.Reference, request.IdempotencyKey.Length)
-            .Plus(RegisterFootprint.ForCounterChange(periodKey));
-        var failure = CheckNextNumbers(sequence, register, period, request.DocumentDate, request.Count)
-            ?? CheckQuota(usage, context);
+        var failure = CheckNextNumbers(sequence, register, period, requestedDate, count) ?? CheckQuota(usage, context);
         if (failure is not null)
         {
             return failure.Value;
         }
 
-        var date = ChooseDocumentDate(register, period, request.DocumentDate);
-        var retentionMs = sequence.Row.IdempotencyKeyRetentionMs;
-        var entry = new RegisterEntry(
-            RegisterEntryKind.Issued,
-            EntryOrigin.Of(context),
-            period.LastIssuedId + request.Count,
-            request.Count,
-            date,
-            Encoding.ASCII.GetString(request.IdempotencyKey),
-            KeyRetentionEndsAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
-        )
+        var date = ChooseDocumentDate(register, period, requestedDate);
+        var keyRetentionEndsAtMs = firstKey.Digest is null
+            ? 0
+            : context.ClusterTimeMs + sequence.Row.IdempotencyKeyRetentionMs;
+        var lastId = period.LastIssuedId;
+        for (var i = 0; i < run.Length; i++)
         {
-            Reference = request.Reference,
-        };
-        register.AddEntry(period, entry, request.IdempotencyKeyDigest, context.OwnerUserId, _scratch);
-        context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
-        var template = register.GetNumberTemplate(date, request.Series);
-        return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyRetentionEndsAtMs, template);
+            lastId += countPerRequest;
+            var entry = new RegisterEntry(
+                RegisterEntryKind.Issued,
+                EntryOrigin.Of(context),
+                lastId,
+                countPerRequest,
+                date
+            )
+            {
+                IdempotencyKey = run[i].Key.GetText(command.Fields) ?? "",
+                KeyRetentionEndsAtMs = keyRetentionEndsAtMs,
+                Reference = run[i].Reference,
+            };
+            _newEntries[i] = (entry, run[i].Key.Digest);
+        }
+
+        register.AddEntries(period, _newEntries.AsSpan(0, run.Length), context.OwnerUserId, _scratch);
+        context.Emit(new IdsIssued(sequence.Row.Name, count));
+        var template = register.GetNumberTemplate(date, series);
+        return CreateSuccessResult(period.LastIssuedId + 1, count, keyRetentionEndsAtMs, template);
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -14,16 +13,11 @@ public sealed record NextIdsCommand(
     int Count = 1,
     bool CreateIfMissing = true,
     string? IdempotencyKey = null
-) : Command
+) : Command, INumberCommand
 {
     public override string TargetName => Name;
 
-    internal static CommandDefinition<NextIdsCommand> Definition { get; } =
-        new(kind: 1, Permission.Write, static (name, ref reader) => NextIdsFields.Read(ref reader).ToCommand(name))
-        {
-            ValidateInPlace = NextIdsFields.IsValid,
-            IsBatchable = true,
-        };
+    internal static CommandDefinition Definition { get; } = NumberRequests<NextIdsFields>.Define(kind: 1);
 
     public override string? Validate() =>
         SequenceRules.ValidateName(Name)
@@ -48,7 +42,9 @@ public sealed record NextIdsCommand(
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer)
+    internal override void WriteFields(ByteWriter writer) => NextGroupCommand.WriteSingle(writer, this);
+
+    void INumberCommand.WriteRequest(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteBool(CreateIfMissing);
@@ -175,39 +171,17 @@ public sealed record DeleteSequenceCommand(string Name, bool Purge = false) : Co
     internal override void WriteFields(ByteWriter writer) => writer.WriteBool(Purge);
 }
 
-/// <summary>
-/// The fields of a <see cref="NextIdsCommand"/>, read directly from the encoded bytes without allocating.
-/// </summary>
-internal readonly ref struct NextIdsFields
+/// <summary>The fields of a <see cref="NextIdsCommand"/>.</summary>
+internal readonly record struct NextIdsFields(int Count, bool CreateIfMissing, EncodedKey Key)
+    : INumberRequest<NextIdsFields>
 {
-    public int IdCount { get; private init; }
+    public static NextIdsFields Read(ref ByteReader fields) =>
+        new(fields.ReadBoundedVarInt32(SequenceRules.MaxIdsPerCommand), fields.ReadBool(), EncodedKey.Read(ref fields));
 
-    public bool CreateIfMissing { get; private init; }
+    public bool IsValid() => true;
 
-    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
-    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
+    public bool CanShareRunWith(in NextIdsFields other) => CreateIfMissing == other.CreateIfMissing;
 
-    public KeyDigest? IdempotencyKeyDigest { get; private init; }
-
-    public static NextIdsFields Read(scoped ref ByteReader reader) =>
-        new()
-        {
-            IdCount = reader.ReadBoundedVarInt32(SequenceRules.MaxIdsPerCommand),
-            CreateIfMissing = reader.ReadBool(),
-            IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
-            IdempotencyKeyDigest = digest,
-        };
-
-    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
-    {
-        var reader = new ByteReader(fields);
-        var request = Read(ref reader);
-        return reader.IsFullyConsumed
-            && ResourceNameRules.IsValid(name)
-            && request.IdCount > 0
-            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
-    }
-
-    public NextIdsCommand ToCommand(string name) =>
-        new(name, IdCount, CreateIfMissing, IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey));
+    public Command ToCommand(string name, ReadOnlySpan<byte> fields) =>
+        new NextIdsCommand(name, Count, CreateIfMissing, Key.GetText(fields));
 }

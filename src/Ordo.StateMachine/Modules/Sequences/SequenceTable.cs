@@ -8,7 +8,10 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The module for sequences, which are named counters that issue consecutive IDs.</summary>
-internal sealed partial class SequenceTable(ModuleServices services) : StateModule, ISequencesView
+internal sealed partial class SequenceTable(ModuleServices services)
+    : StateModule,
+        ISequencesView,
+        INumberIssuer<NextIdsFields>
 {
     private readonly SortedNameMap<Sequence> _byName = new();
     private readonly OptionalRow<AutoCreateDisabledRow> _autoCreateDisabled = new(services.Tracker);
@@ -26,8 +29,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
-        registry.AddInPlaceCommand(NextIdsForKeysCommand.Definition, AllocateIdsForKeys);
+        registry.AddInPlaceCommand(NextIdsCommand.Definition, new NumberRequests<NextIdsFields>(this).Execute);
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
@@ -38,7 +40,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
         registry.AddResults(
             IssuedIds.Definition,
-            IdsForKeys.Definition,
+            GroupResults.Definition,
             SequenceSettings.Definition,
             DeletedSequence.Definition,
             SuspendedSequence.Definition,
@@ -50,124 +52,68 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddView<ISequencesView>(this);
     }
 
-    /// <summary>
-    /// Issues the next IDs, or returns the stored result if the idempotency key was used before. A rejected command
-    /// changes nothing.
-    /// </summary>
-    private CommandResult AllocateIds(in EncodedCommand command, CommandContext context)
+    public ulong FindKnownKeys(in EncodedCommand command, ReadOnlySpan<KeyDigest> keys, long timeMs) =>
+        Find(command.TargetName) is { } sequence
+            ? services.History.FindKnownKeys(HistoryTable.ExpiringKeys, sequence.Row.Name, keys, timeMs)
+            : 0;
+
+    public CommandResult? ReplayOrRejectKeyReuse(
+        in EncodedCommand command,
+        in NextIdsFields request,
+        CommandContext context
+    )
     {
-        var reader = new ByteReader(command.Fields);
-        var request = NextIdsFields.Read(ref reader);
-        var sequence = _byName.Find(command.TargetName);
-        var key = request.IdempotencyKeyDigest;
         if (
-            sequence is { Numbering: null }
-            && _idempotencyKeys.Find(sequence.Row.Name, key, context.ClusterTimeMs) is { } keyRecord
+            request.Key.Digest is not { } key
+            || Find(command.TargetName) is not { Numbering: null } sequence
+            || _idempotencyKeys.Find(sequence.Row.Name, key, context.ClusterTimeMs) is not { } stored
         )
         {
-            return keyRecord.Fingerprint == RequestFingerprint.Of(request.IdCount, request.CreateIfMissing)
-                ? CreateStoredResult(sequence.Row.Step, keyRecord) with
-                {
-                    Replay = ReplaySource.IdempotencyKey,
-                }
-                : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
+            return null;
         }
 
-        var keyCount = key is null ? 0 : 1;
-        if (
-            !TryPrepareIssue(
-                command.TargetName,
-                ref sequence,
-                request.CreateIfMissing,
-                keyCount,
-                context,
-                out var rejection
-            )
-        )
+        return stored.Fingerprint == RequestFingerprint.Of(request.Count, request.CreateIfMissing)
+            ? CreateStoredResult(sequence.Row.Step, stored) with
+            {
+                Replay = ReplaySource.IdempotencyKey,
+            }
+            : new ReusedIdempotencyKey(stored.ExpiresAtMs).ToResult();
+    }
+
+    public CommandResult Issue(in EncodedCommand command, ReadOnlySpan<NextIdsFields> run, CommandContext context)
+    {
+        var name = command.TargetName;
+        var sequence = Find(name);
+        if (sequence?.Numbering is not null)
+        {
+            return CommandResult.FromStatus(CommandStatus.DateRequired);
+        }
+
+        if (!CanIssueIds(name, sequence, run[0].CreateIfMissing, out var rejection))
         {
             return rejection;
         }
 
-        if (!TryIssue(sequence, request.IdCount, context, out var first))
-        {
-            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
-        }
-
-        var fingerprint = RequestFingerprint.Of(request.IdCount, request.CreateIfMissing);
-        var expiresAtMs = key is null ? 0 : StoreKeys(sequence.Row, [key.Value], fingerprint, first, context);
-        return CreateSuccessResult(sequence.Row.Step, first, request.IdCount, expiresAtMs);
-    }
-
-    /// <summary>
-    /// Issues one ID for each key that is new. If the sequence cannot serve all of them, for example because it is
-    /// suspended, the command issues nothing but still succeeds. The result says which keys got an ID.
-    /// </summary>
-    private CommandResult AllocateIdsForKeys(in EncodedCommand command, CommandContext context)
-    {
-        Span<KeyDigest> buffer = stackalloc KeyDigest[NextIdsForKeysCommand.MaxKeys];
-        var keys = NextIdsForKeysCommand.ReadDigests(command.Fields, buffer, out var createIfMissing);
-        var sequence = _byName.Find(command.TargetName);
-        if (TryPrepareIssue(command.TargetName, ref sequence, createIfMissing, keys.Length, context, out _))
-        {
-            var newKeys = _idempotencyKeys.KeepNew(sequence.Row.Name, ref keys, context.ClusterTimeMs);
-            if (!keys.IsEmpty && TryIssue(sequence, keys.Length, context, out var first))
-            {
-                StoreKeys(sequence.Row, keys, RequestFingerprint.Of(count: 1, createIfMissing), first, context);
-                return CommandResult.Ok(new IdsForKeys(newKeys, first, sequence.Row.Step));
-            }
-        }
-
-        return CommandResult.Ok(new IdsForKeys(IssuedKeys: 0));
-    }
-
-    /// <summary>
-    /// Checks that a request may get plain IDs and store its keys, and then creates a missing sequence.
-    /// </summary>
-    private bool TryPrepareIssue(
-        ReadOnlySpan<byte> name,
-        [NotNullWhen(true)] ref Sequence? sequence,
-        bool createIfMissing,
-        int keyCount,
-        CommandContext context,
-        out CommandResult rejection
-    )
-    {
-        if (sequence?.Numbering is not null)
-        {
-            rejection = CommandResult.FromStatus(CommandStatus.DateRequired);
-            return false;
-        }
-
-        if (!CanIssueIds(name, sequence, createIfMissing, out rejection))
-        {
-            return false;
-        }
-
+        var keyCount = run[0].Key.Digest is null ? 0 : run.Length;
         var exceededQuota = _idempotencyKeys.CheckQuota(keyCount, context)
             ?? (sequence is null ? CheckQuota(name.Length, context) : null);
         if (exceededQuota is not null)
         {
-            rejection = exceededQuota.Value;
-            return false;
+            return exceededQuota.Value;
         }
 
         sequence ??= Create(Encoding.ASCII.GetString(name), 1, 1, IdempotencyKeyRules.DefaultRetentionMs, context);
-        return true;
-    }
-
-    /// <summary>Advances a sequence. Returns false if it has too few IDs left.</summary>
-    private static bool TryIssue(Sequence sequence, int count, CommandContext context, out long first)
-    {
-        first = 0;
+        var count = run.Length * run[0].Count;
         if (!sequence.Row.TryAdvance(count, out var advanced))
         {
-            return false;
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        first = sequence.Row.LastId + advanced.Step;
+        var first = sequence.Row.LastId + advanced.Step;
         sequence.Update(advanced);
         context.Emit(new IdsIssued(advanced.Name, count));
-        return true;
+        var expiresAtMs = keyCount == 0 ? 0 : StoreKeys(advanced, run, first, context);
+        return CreateSuccessResult(advanced.Step, first, count, expiresAtMs);
     }
 
     /// <summary>
@@ -460,13 +406,25 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
     /// <summary>Stores the idempotency keys of consecutive IDs, and returns their expiry time.</summary>
-    private long StoreKeys(
-        in SequenceState row,
-        ReadOnlySpan<KeyDigest> keys,
-        ulong fingerprint,
-        long first,
-        CommandContext context
-    ) => _idempotencyKeys.Add(row.Name, keys, fingerprint, first, row.IdempotencyKeyRetentionMs, context, row.Step);
+    private long StoreKeys(in SequenceState row, ReadOnlySpan<NextIdsFields> run, long first, CommandContext context)
+    {
+        Span<KeyDigest> keys = stackalloc KeyDigest[run.Length];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keys[i] = run[i].Key.Digest!.Value;
+        }
+
+        var fingerprint = RequestFingerprint.Of(run[0].Count, run[0].CreateIfMissing);
+        return _idempotencyKeys.Add(
+            row.Name,
+            keys,
+            fingerprint,
+            first,
+            row.IdempotencyKeyRetentionMs,
+            context,
+            row.Step
+        );
+    }
 
     /// <summary>Adds a sequence. The caller must have checked the quota.</summary>
     private Sequence Add(in SequenceState row)

@@ -75,8 +75,11 @@ internal sealed class MessageLog(RecordTracker tracker, ModuleServices services,
             : services.History.ReadMessages(_scope, offset, Math.Min(limit, NextOffset - offset));
 
     /// <summary>Lists the newest message under a key of the index. The item is deleted with the message.</summary>
-    public void IndexLastMessage(ulong key, ReadOnlyMemory<byte> value, ulong owner) =>
-        services.History.AddRecord(_scope, key, (ulong)NextOffset - 1, Row.Segment.Offset, value, owner);
+    public void IndexLastMessage(ulong key, ReadOnlyMemory<byte> value, ulong owner)
+    {
+        using var writer = services.History.BeginWriting(_scope, Row.Segment.Offset, owner);
+        writer.AddRecord(key, (ulong)NextOffset - 1, value);
+    }
 
     /// <summary>Lazily reads the index items of a key, starting at a retained offset.</summary>
     public IEnumerable<HistoryItem> ScanIndex(ulong key, long offset, bool isDescending) =>

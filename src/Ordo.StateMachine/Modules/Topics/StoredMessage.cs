@@ -29,7 +29,7 @@ public readonly record struct StoredMessage(
 
     internal static StoredMessage Of(in HistoryItem item)
     {
-        var record = item.DetachValue();
+        var record = item.Value;
         var fields = new ByteReader(record.Span);
         var prefix = MessagePrefix.Read(ref fields);
         var type = fields.ReadLengthPrefixedBytes();

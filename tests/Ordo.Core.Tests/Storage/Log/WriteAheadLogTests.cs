@@ -269,7 +269,7 @@ public sealed class WriteAheadLogTests
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
         Assert.Contains(
-            "has format 1000, but this version supports formats only up to 20.",
+            "has format 1000, but this version supports formats only up to 21.",
             exception.Message,
             StringComparison.Ordinal
         );
