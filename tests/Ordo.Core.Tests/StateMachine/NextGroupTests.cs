@@ -176,12 +176,18 @@ public sealed class NextGroupTests
         var (separate, uncompacted) = (new StateMachineDriver(), new StateMachineDriver());
         var limitPercent = create is CreateRegisterCommand ? Budget.LimitPercent : Budget.EarlyLimitPercent;
         HashSet<CommandStatus> statuses = [];
-        ApplyToAll(create);
+
+        // An entry stores its log position. From 128 to 16,383, every position takes two bytes of the quota.
+        while (separate.State.Position < 128)
+        {
+            ApplyToAll(create);
+        }
+
         for (var round = 0; round < 200; round++)
         {
             separate.ClusterTimeMs = uncompacted.ClusterTimeMs = _driver.ClusterTimeMs += random.Next(1000);
             var disk = _driver.State.Quotas.Disk;
-            var diskBytes = round % 10 == 9 ? (disk.UsedBytes + 1000) * 100 / limitPercent : 1L << 30;
+            var diskBytes = round % 5 == 4 ? (disk.UsedBytes + random.Next(1000)) * 100 / limitPercent : 1L << 30;
             ApplyToAll(new SetBudgetsCommand(_driver.State.Quotas.Memory.Bytes, diskBytes));
             ApplyToAll(pickChange());
             if (random.NextBool(0.2))
