@@ -187,9 +187,24 @@ internal sealed class ExactlyOnceChecker
         in CommandResult response,
         string description
     ) =>
-        original.Result with { Replay = ReplaySource.None } == response with { Replay = ReplaySource.None }
+        IsSameResult(original.Result, response)
             ? original
             : throw CreateViolation($"{description} returned {response}, but its result was {original.Result}");
+
+    /// <remarks>A replay may divide the runs of a group, and withholds the numbers of a trimmed period.</remarks>
+    private static bool IsSameResult(CommandResult original, CommandResult response)
+    {
+        if (original.Payload is not GroupResults first || response.Payload is not GroupResults repeated)
+        {
+            return original with { Replay = ReplaySource.None } == response with { Replay = ReplaySource.None };
+        }
+
+        var (expected, actual) = (NextGroupCommand.SplitRuns(first), NextGroupCommand.SplitRuns(repeated));
+        return expected.Count() == actual.Count()
+            && expected.Zip(actual).All(pair =>
+                pair.Second.Status == CommandStatus.ResponseDiscarded || pair.First == pair.Second
+            );
+    }
 
     private void OnAppliedWithIdempotencyKey((string Name, string Key) key, CommandExecution execution)
     {
@@ -225,10 +240,6 @@ internal sealed class ExactlyOnceChecker
         {
             throw CreateViolation($"session {request.SessionId} accepted a request after it had ended");
         }
-        else if (execution.Result is { Replay: ReplaySource.Session, Payload: GroupResults })
-        {
-            CheckReplayedGroup(request, execution);
-        }
         else if (
             execution.Result.Replay == ReplaySource.Session
             || (execution.Result.IsReplayed && FindExecution(request) is not null)
@@ -247,20 +258,6 @@ internal sealed class ExactlyOnceChecker
                 $"request {request.RequestNumber} of session {request.SessionId} took effect twice, again at "
                     + $"position {execution.Position}"
             );
-        }
-    }
-
-    /// <summary>A replay may divide the runs of a group, and withholds the numbers of a trimmed period.</summary>
-    private void CheckReplayedGroup(SessionRequestId request, CommandExecution replay)
-    {
-        var description = $"a part of request {request.RequestNumber} of session {request.SessionId}";
-        var original = FindExecution(request) ?? throw CreateViolation($"{description} was replayed but never applied");
-        foreach (var (first, repeated) in original.SplitGroup().Zip(replay.SplitGroup()))
-        {
-            if (repeated.Result.Status != CommandStatus.ResponseDiscarded)
-            {
-                CheckSameResult(first, repeated.Result, description);
-            }
         }
     }
 
