@@ -289,21 +289,14 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
     /// <summary>Starts a write that the stream can carry. Any failure is reported through the returned task.</summary>
     /// <param name="declaration">The declaration that the cluster must confirm first, or null.</param>
-    /// <param name="timeout">The default is the client's call timeout.</param>
     internal ValueTask<TResult> ExecuteAsync<TResult>(
         IMessage payload,
         ResultReader<TResult> readResult,
         DeclarationState? declaration,
-        CancellationToken cancellationToken,
-        TimeSpan? timeout = null
+        CancellationToken cancellationToken
     )
     {
-        var request = PendingRequest<TResult>.Rent(
-            payload,
-            readResult,
-            timeout ?? Settings.CallTimeout,
-            cancellationToken
-        );
+        var request = PendingRequest<TResult>.Rent(payload, readResult, Settings.CallTimeout, cancellationToken);
         request.UnaryCall = Settings.UseSessions ? null : WriteInvoker.Bind(payload);
         if (declaration is { IsConfirmed: false } && _disposedFlag == 0)
         {

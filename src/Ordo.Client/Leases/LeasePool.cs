@@ -23,6 +23,9 @@ internal sealed class LeasePool(
 {
     private const int KeepAlivesPerTtl = 4;
 
+    /// <summary>Releases share a timer for this part of their timeout, so each has at least 95% of that time.</summary>
+    private const double SharedTimerFraction = 0.05;
+
     private static readonly UnaryRpc<DeleteLeaseRequest, Empty> CloseRpc = static (member, request, options) =>
         member.Leases.DeleteLeaseAsync(request, options);
 
@@ -31,6 +34,7 @@ internal sealed class LeasePool(
 
     /// <summary>Exists only while there is a group.</summary>
     private LeaseRenewer? _renewer;
+    private volatile SharedTimeout? _releaseTimeout;
 
     /// <summary>
     /// Returns an idle or new lease. Pass it to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.
@@ -53,6 +57,23 @@ internal sealed class LeasePool(
         var lease = await GrantAsync(ttl, cancellationToken).ConfigureAwait(false);
         StartRenewing(lease);
         return lease;
+    }
+
+    /// <summary>Returns a token that is canceled after about the stall timeout, to limit a lock's release.</summary>
+    /// <remarks>A timer for each release would be a large part of what an uncontended lock costs the client.</remarks>
+    public CancellationToken GetReleaseTimeout()
+    {
+        var now = settings.ElapsedSinceCreation;
+        var timeout = _releaseTimeout;
+        if (timeout is null || now >= timeout.SharedUntil)
+        {
+#pragma warning disable CA2000 // The source needs no disposal, because its timer is freed when it has fired.
+            var source = new CancellationTokenSource(settings.StallTimeout, settings.Clock);
+#pragma warning restore CA2000
+            _releaseTimeout = timeout = new(now + (settings.StallTimeout * SharedTimerFraction), source.Token);
+        }
+
+        return timeout.Token;
     }
 
     /// <summary>Takes back a lease that certainly holds no lock and waits for none.</summary>
@@ -224,6 +245,8 @@ internal sealed class LeasePool(
             // The lease has already ended, or it will expire because it is no longer renewed.
         }
     }
+
+    private sealed record SharedTimeout(TimeSpan SharedUntil, CancellationToken Token);
 
     /// <summary>The leases of one TTL. The pool's lock protects this state.</summary>
     private sealed class LeaseGroup(ITimer timer, LeaseRenewer renewer)

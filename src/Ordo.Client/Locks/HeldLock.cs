@@ -44,12 +44,13 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
             var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
 
             // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
-            var timeout = client.Settings.StallTimeout;
+            var timeout = client.Leases.GetReleaseTimeout();
             return await client
-                .ExecuteAsync(release, static (_, _) => true, declaration: null, CancellationToken.None, timeout)
+                .ExecuteAsync(release, static (_, _) => true, declaration: null, timeout)
                 .ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
+        catch (Exception failure)
+            when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
         {
             return false;
         }

@@ -203,7 +203,9 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
     /// <remarks>
     /// The waiter at the front of a queue needs a slot, or it notices its turn late and delays all others. Slots are
     /// granted in the order in which they are requested. This method requests one while the reply is being read,
-    /// because replies arrive in the order of the queue, whereas their callers resume in any order.
+    /// because the stream delivers replies in the order of the queue, whereas their callers resume in any order. Unary
+    /// calls and retries can change that order a little. That matters only if a reply is overtaken by more waiters
+    /// than there are slots, and then delays one grant by at most the length of a poll.
     /// </remarks>
     private Claim ReadClaim(IMessage reply, int? indexInGroup) =>
         GetToken((LockGrant)reply) is { } token

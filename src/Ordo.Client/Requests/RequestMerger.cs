@@ -15,6 +15,10 @@ internal static class RequestMerger
     /// <summary>A member batches only small items, so a group of two or three messages must still be small.</summary>
     private const int MaxPublishBytes = 256;
 
+    /// <summary>Stands for the answer that a malformed reply lacks.</summary>
+    private static Problem MissingAnswer =>
+        Problems.Create(OrdoErrorCode.OutcomeUnknown, "The member's reply has no result for this request.");
+
     /// <summary>Whether a request is for one number or one small message, and has no condition of its own.</summary>
     /// <remarks>
     /// A member rejects a whole group if one of its requests is invalid, so such a request is sent alone.
@@ -61,13 +65,13 @@ internal static class RequestMerger
             var count = result.Next is { } ids ? ((ids.Last - ids.First) / Math.Max(1, ids.Step)) + 1 : 1;
             if (index < count)
             {
-                return (result.Next ?? (IMessage)result.Problem, index);
+                return (result.Next ?? (IMessage?)result.Problem ?? MissingAnswer, index);
             }
 
             index -= (int)count;
         }
 
-        return (group, null); // The reply is malformed, so the caller gets an error when it reads this answer.
+        return (MissingAnswer, null);
     }
 
     /// <inheritdoc cref="ResultReader{TResult}"/>

@@ -102,7 +102,7 @@ internal static class ErrorTable
 
     /// <summary>
     /// Defines a rejection that the cluster does not save for retries. Examples are an exhausted quota, a failed
-    /// authentication and a rejected read.
+    /// authentication and a rejected read. Only within the results of a group is such a rejection saved.
     /// </summary>
     private static ErrorDefinition NotStored(string wireCode, int httpStatus, StatusCode grpcStatus) =>
         new(wireCode, httpStatus, grpcStatus, FailureKind.Rejected);

@@ -49,8 +49,8 @@ public sealed record MemberOptions
     public int MaxForwardedBatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// How many bytes of log entries the member applies between snapshots, and how many bytes of history it collects in
-    /// memory. See <see cref="SnapshotSchedule"/>.
+    /// About how many bytes of log entries the member applies between snapshots, and how many bytes of history it
+    /// collects in memory. See <see cref="SnapshotSchedule"/>.
     /// </summary>
     public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 

@@ -407,7 +407,7 @@ public sealed class OrdoState : IStateView
             return CommandResult.Forbidden;
         }
 
-        if (user is not null && command.Decoded is { } decoded && LacksExtraPermission(user, decoded))
+        if (command.Decoded is { } decoded && LacksExtraPermission(user, decoded))
         {
             return CommandResult.Forbidden;
         }
@@ -419,10 +419,18 @@ public sealed class OrdoState : IStateView
             : ExecuteIfFenceHolds(registration, command, context);
     }
 
-    private bool LacksExtraPermission(AccessUser? user, Command command) =>
-        user is not null
-        && !command.ExtraPermissions.All(extra => user.HasPermission(extra.Permission, extra.Name))
-        && !command.OnlyConfirms(this);
+    private bool LacksExtraPermission(AccessUser? user, Command command)
+    {
+        foreach (var (permission, name) in user is null ? [] : command.ExtraPermissions)
+        {
+            if (!user!.HasPermission(permission, name))
+            {
+                return !command.OnlyConfirms(this);
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>Executes a request of a session at most once. A repeated request gets the stored result.</summary>
     private CommandResult ExecuteInSession(

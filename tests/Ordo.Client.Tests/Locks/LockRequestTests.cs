@@ -35,22 +35,27 @@ public sealed class LockRequestTests
         await Task.WhenAll(slots.Select(slot => slot.Granted)).WaitAsync(Eventually.DefaultTimeout);
     }
 
-    [Fact]
-    public async Task Release_without_a_reply_ends_at_the_stall_timeout_and_closes_the_lease()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2000)]
+    public async Task Release_without_a_reply_ends_at_the_stall_timeout_and_closes_the_lease(int earlierRequestCount)
     {
         await using var harness = await ClientHarness.StartAsync(configure: options =>
             options.StallTimeout = TimeSpan.FromSeconds(2)
         );
         var member = harness.FakeMembers[0];
-        var leaseClosed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        member.OnUnaryCallReceived = method => _ = method == "DeleteLease" && leaseClosed.TrySetResult();
         var held = await harness.Client.GetLock("job").AcquireAsync(TestContext.Current.CancellationToken);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
+        foreach (var _ in Enumerable.Range(0, earlierRequestCount))
+        {
+            harness.Submit(new NextRequest { Name = "orders" });
+        }
 
         var release = held.DisposeAsync().AsTask();
         Assert.False(release.IsCompleted);
         harness.Clock.Advance(TimeSpan.FromSeconds(2));
 
-        await harness.Client.SkipBackoffsAsync(Task.WhenAll(release, leaseClosed.Task));
+        await Wait.UntilTrueAsync(() => held.Lost.IsCancellationRequested);
+        await harness.Client.SkipBackoffsAsync(release);
     }
 }

@@ -50,7 +50,9 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
         {
             Operation.PlainId => async _ => await sequence.NextAsync(CancellationToken.None),
             Operation.DocumentNumber => async key =>
-                (await sequence.NextNumberAsync(Workload.DocumentDate, key, reference: null, CancellationToken.None)).Id,
+                (
+                    await sequence.NextNumberAsync(Workload.DocumentDate, key, reference: null, CancellationToken.None)
+                ).Id,
             Operation.KeyedId => async key => await sequence.NextAsync(key, CancellationToken.None),
             Operation.Publish => async _ =>
                 await topic.PublishAsync(CreateMessage(), cancellationToken: CancellationToken.None),

@@ -29,7 +29,9 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
         SELECT id FROM next
         """;
 
-    /// <summary>Like Ordo's register, the table can be read by number and by key. It stores no formatted text.</summary>
+    /// <summary>
+    /// Like Ordo's register, the table can be read by number and by key. It stores no formatted text.
+    /// </summary>
     private const string NextDocumentNumbers = """
         WITH next AS (UPDATE periods SET id = id + cardinality($1) WHERE year = extract(year FROM $2) RETURNING *),
         stored AS (

@@ -9,7 +9,9 @@ internal enum Operation
     /// <summary>Stores a new idempotency key, and gets the next value of one counter in the same atomic step.</summary>
     KeyedId,
 
-    /// <summary>Gets the next invoice number of a year, and stores its register entry with an idempotency key.</summary>
+    /// <summary>
+    /// Gets the next invoice number of a year, and stores its register entry with an idempotency key.
+    /// </summary>
     DocumentNumber,
 
     /// <summary>Appends a message to one log, and gets its offset.</summary>

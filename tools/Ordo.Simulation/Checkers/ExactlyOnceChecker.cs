@@ -201,9 +201,9 @@ internal sealed class ExactlyOnceChecker
 
         var (expected, actual) = (NextGroupCommand.SplitRuns(first), NextGroupCommand.SplitRuns(repeated));
         return expected.Count() == actual.Count()
-            && expected.Zip(actual).All(pair =>
-                pair.Second.Status == CommandStatus.ResponseDiscarded || pair.First == pair.Second
-            );
+            && expected
+                .Zip(actual)
+                .All(pair => pair.Second.Status == CommandStatus.ResponseDiscarded || pair.First == pair.Second);
     }
 
     private void OnAppliedWithIdempotencyKey((string Name, string Key) key, CommandExecution execution)

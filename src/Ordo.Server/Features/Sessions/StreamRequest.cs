@@ -101,7 +101,8 @@ internal abstract class StreamRequest(RequestItem item, Command command)
     {
         public static GroupRequest Create(RequestItem item, NextGroupRequest group)
         {
-            var commands = new Command[group.Requests.Count];
+            // One request beyond the limit is enough for the command to be rejected.
+            var commands = new Command[Math.Min(group.Requests.Count, NextGroupCommand.MaxRequests + 1)];
             string? violation = null;
             for (var i = 0; i < commands.Length; i++)
             {

@@ -173,7 +173,8 @@ public sealed record OrdoMemberOptions
     public string ClusterName { get; set; } = "";
 
     /// <summary>
-    /// How many bytes of log entries, or of history in memory, cause a snapshot (<c>storage:snapshotIntervalBytes</c>).
+    /// About how many bytes of log entries, or of history in memory, cause a snapshot
+    /// (<c>storage:snapshotIntervalBytes</c>).
     /// </summary>
     /// <remarks>64 KiB to 1 GiB. Default 16 MiB. A large working state lengthens the interval.</remarks>
     [Setting("storage:snapshotIntervalBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]

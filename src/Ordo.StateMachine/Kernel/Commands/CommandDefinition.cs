@@ -11,7 +11,7 @@ namespace Ordo.StateMachine;
 internal delegate TCommand CommandDecoder<out TCommand>(string targetName, ref ByteReader fields)
     where TCommand : Command;
 
-/// <summary>Returns whether an encoded command is complete and valid, without allocating memory.</summary>
+/// <summary>Returns whether an encoded command is complete and valid, without creating a command object.</summary>
 internal delegate bool InPlaceValidator(ReadOnlySpan<byte> targetName, ReadOnlySpan<byte> fields);
 
 /// <summary>
@@ -40,7 +40,7 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
     /// <summary>
     /// Whether the command may be part of a <see cref="BatchCommand"/>. Such a command must belong to the initial
     /// feature level, and cannot have <see cref="Command.ExtraPermissions"/>. A member does not look inside a batch
-    /// when it decides to raise the level, and extra permissions are not checked for the commands of a batch.
+    /// when it decides to raise the level, or when it checks extra permissions before proposing a command.
     /// </summary>
     public bool IsBatchable { get; init; }
 

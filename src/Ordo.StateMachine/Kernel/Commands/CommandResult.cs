@@ -36,7 +36,8 @@ public readonly record struct CommandResult
 
     /// <summary>
     /// Whether the cause of the rejection may be temporary, such as an exhausted quota or a missing permission. A
-    /// session does not store such a result, so the client can retry with the same request number.
+    /// session does not store such a result, so the client can retry with the same request number. Within
+    /// <see cref="GroupResults"/>, every result is final, so this flag is never set there.
     /// </summary>
     public bool IsTransient { get; init; }
 

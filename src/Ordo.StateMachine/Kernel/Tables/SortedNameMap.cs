@@ -60,7 +60,8 @@ internal sealed class SortedNameMap<T>
     /// <summary>Returns the values whose names follow <paramref name="after"/>, in ordinal order.</summary>
     /// <remarks>
     /// The range starts at the given name followed by U+0000, which is the smallest text that sorts after that name. It
-    /// ends at U+FFFF, which sorts after every valid name.
+    /// ends at U+FFFF, which sorts after every valid name. This method updates the index, so only the thread that
+    /// owns the state may call it.
     /// </remarks>
     public IEnumerable<T> EnumerateAfter(string after)
     {

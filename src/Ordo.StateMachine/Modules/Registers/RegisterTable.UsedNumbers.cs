@@ -104,7 +104,7 @@ internal sealed partial class RegisterTable
             return first.Result;
         }
 
-        // A range is stored twice. See Register.AddEntry.
+        // A range is stored twice. See Register.AddEntries.
         var usage = RegisterFootprint.ForVoidOrRange(context, reason).Times(2 * raises.Count);
         usage = raises.Aggregate(usage, static (sum, raise) => sum.Plus(RegisterFootprint.ForCounterChange(raise.Key)));
         if (CheckQuota(usage, context) is { } rejection)

@@ -45,7 +45,7 @@ public sealed record NextGroupCommand(IReadOnlyList<Command> Requests) : Command
     {
         if (Requests.Count is < 2 or > MaxRequests)
         {
-            return $"A group must have 2 to {MaxRequests} requests, not {Requests.Count}.";
+            return $"A group must have 2 to {MaxRequests} requests.";
         }
 
         var first = Requests[0];

@@ -67,14 +67,15 @@ internal sealed class NumberRequests<TRequest>(INumberIssuer<TRequest> issuer)
 
         if (count == 1)
         {
-            return ExecuteFirst(command, requests, possiblyKnownKeys: 1, context);
+            // There is no run to find, so let the issuer look up the key directly.
+            return ExecuteFirst(command, requests, usedKeys: 1, context);
         }
 
-        var possiblyKnownKeys = FindPossiblyKnownKeys(command, requests, context.ClusterTimeMs);
+        var usedKeys = FindUsedKeys(command, requests, context.ClusterTimeMs);
         List<CommandResult> results = [];
         for (var next = 0; next < count; next += NextGroupCommand.CountRequests(results[^1]))
         {
-            var result = ExecuteFirst(command, requests[next..], possiblyKnownKeys >> next, context);
+            var result = ExecuteFirst(command, requests[next..], usedKeys >> next, context);
             results.Add(result with { IsTransient = false });
         }
 
@@ -120,21 +121,21 @@ internal sealed class NumberRequests<TRequest>(INumberIssuer<TRequest> issuer)
     }
 
     /// <summary>Executes the first request, together with the following ones that can share its run.</summary>
-    /// <param name="possiblyKnownKeys">Bit i is clear if the key of request i is certainly new.</param>
+    /// <param name="usedKeys">Bit i is set if the key of request i must be looked up, because it is not new.</param>
     private CommandResult ExecuteFirst(
         in EncodedCommand command,
         ReadOnlySpan<TRequest> requests,
-        ulong possiblyKnownKeys,
+        ulong usedKeys,
         CommandContext context
     )
     {
-        if (MayHaveKnownKey(0) && issuer.ReplayOrRejectKeyReuse(command, requests[0], context) is { } answer)
+        if (HasUsedKey(0) && issuer.ReplayOrRejectKeyReuse(command, requests[0], context) is { } answer)
         {
             return answer;
         }
 
         var length = 1;
-        while (length < requests.Length && !MayHaveKnownKey(length) && requests[0].CanShareRunWith(requests[length]))
+        while (length < requests.Length && !HasUsedKey(length) && requests[0].CanShareRunWith(requests[length]))
         {
             length++;
         }
@@ -146,16 +147,16 @@ internal sealed class NumberRequests<TRequest>(INumberIssuer<TRequest> issuer)
             ? result
             : issuer.Issue(command, requests[..1], context);
 
-        bool MayHaveKnownKey(int index) => (possiblyKnownKeys & (1UL << index)) != 0;
+        bool HasUsedKey(int index) => (usedKeys & (1UL << index)) != 0;
     }
 
     /// <summary>Looks up all keys at once, which costs much less than a lookup for each.</summary>
     /// <remarks>
-    /// A key that repeats an earlier one of the group also counts as possibly known. It therefore ends the run, and is
+    /// A key that repeats an earlier one of the group also counts as used. It therefore ends the run, and is
     /// looked up again after the earlier request has stored it. The runs are part of the command's result, so all
     /// members must compute the same value here.
     /// </remarks>
-    private ulong FindPossiblyKnownKeys(in EncodedCommand command, ReadOnlySpan<TRequest> requests, long timeMs)
+    private ulong FindUsedKeys(in EncodedCommand command, ReadOnlySpan<TRequest> requests, long timeMs)
     {
         if (requests[0].Key.Digest is null)
         {
