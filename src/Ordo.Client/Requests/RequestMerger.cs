@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;

@@ -5,15 +5,10 @@ namespace Ordo.StateMachine;
 
 /// <summary>A hash table for the idempotency keys of a <see cref="MemoryHistory"/>. Keys are never removed.</summary>
 /// <remarks>
-/// <para>
 /// Nearly every lookup is for a new key, which the table lacks. A <c>Dictionary</c> must read a bucket and its entries
 /// to find that out, and with 250,000 keys, each of these reads misses the CPU's cache. This table uses open addressing
 /// with linear probing in one small array. Each cell has some bits of its key's hash code, so that a lookup rarely
 /// reads an entry that does not match.
-/// </para>
-/// <para>
-/// <see cref="HistoryKey.GetHashCode"/> has a random seed, so a client cannot choose keys that collide.
-/// </para>
 /// </remarks>
 internal sealed class KeyIndex<TValue>
     where TValue : struct
@@ -35,7 +30,7 @@ internal sealed class KeyIndex<TValue>
     private int Mask => _cells.Length - 1;
 
     public TValue? Find(in HistoryKey key) =>
-        FindCell(key, key.GetHashCode()) is not 0 and var cell ? _entries[(cell & Mask) - 1].Value : null;
+        FindCell(key, Hash(key)) is not 0 and var cell ? _entries[(cell & Mask) - 1].Value : null;
 
     /// <inheritdoc cref="IHistoryReader.FindPresent"/>
     public ulong FindPresent(ReadOnlySpan<HistoryKey> keys)
@@ -43,7 +38,7 @@ internal sealed class KeyIndex<TValue>
         Span<int> hashes = stackalloc int[keys.Length];
         for (var i = 0; i < keys.Length; i++)
         {
-            hashes[i] = keys[i].GetHashCode();
+            hashes[i] = Hash(keys[i]);
         }
 
         // This loop has no branch that depends on a cell, so the CPU waits for its cache misses in parallel.
@@ -100,10 +95,15 @@ internal sealed class KeyIndex<TValue>
         return sorted;
     }
 
+    /// <remarks>The hash code has a random seed, so a client cannot choose keys that collide.</remarks>
+#pragma warning disable RS0030 // It differs between members, but decides only which cell a key gets.
+    private static int Hash(in HistoryKey key) => key.GetHashCode();
+#pragma warning restore RS0030
+
     /// <summary>Returns the index of a key's entry. A new key gets <paramref name="newIndex"/>.</summary>
     private int GetOrAssignIndex(in HistoryKey key, int newIndex)
     {
-        var hash = key.GetHashCode();
+        var hash = Hash(key);
         ref var cell = ref FindCell(key, hash);
         if (cell == 0)
         {
