@@ -51,11 +51,13 @@ public sealed class LockRequestTests
             harness.Submit(new NextRequest { Name = "orders" });
         }
 
+        var lease = Assert.Single(harness.Client.Leases.CopyLeases());
+
         var release = held.DisposeAsync().AsTask();
         Assert.False(release.IsCompleted);
         harness.Clock.Advance(TimeSpan.FromSeconds(2));
 
-        await Wait.UntilTrueAsync(() => held.Lost.IsCancellationRequested);
+        await Wait.UntilTrueAsync(() => !lease.IsValid);
         await harness.Client.SkipBackoffsAsync(release);
     }
 }
