@@ -21,6 +21,11 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         CancellationToken stop
     )
     {
+        if (!workloads.Any(workload => systems.Any(system => system.Supports(workload.Operation))))
+        {
+            throw new CommandException("None of these systems supports these workloads. Add ordo to --systems.");
+        }
+
         var rows = new List<ComparisonRow>();
         foreach (var workload in workloads)
         {
