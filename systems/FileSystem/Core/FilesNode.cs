@@ -143,6 +143,14 @@ internal sealed class FilesNode : INode<Message>
         EndStep();
     }
 
+    public IReadOnlyList<string> DescribeState() =>
+        [
+            _election.LeaderNumber is { } leader ? $"leader is {leader}" : "no leader",
+            $"epoch {_history.AcceptedEpoch}",
+            $"logged {_history.Transactions.Count}",
+            $"committed {_history.CommittedCount}",
+        ];
+
     private void ImportHistory(IReadOnlyList<Transaction> transactions)
     {
         if (!CanImportHistory)

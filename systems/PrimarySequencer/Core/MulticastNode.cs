@@ -120,6 +120,18 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         }
     }
 
+    public IReadOnlyList<string> DescribeState()
+    {
+        var queue = string.Join(' ', _multicast.HoldBackQueue.Select(message => message.Timestamp));
+        return
+        [
+            $"epoch {_epoch.Number}",
+            $"clock {_multicast.LamportClock}",
+            $"queue [{queue}]",
+            $"last ID {_lastDeliveredId}",
+        ];
+    }
+
     private static TotallyOrderedMulticast<long> CreateMulticast(IdServerNodeSettings settings) =>
         new(Enumerable.Range(1, settings.ServerCount), settings.ServerNumber);
 

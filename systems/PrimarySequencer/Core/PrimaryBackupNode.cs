@@ -95,4 +95,7 @@ internal sealed class PrimaryBackupNode : INode<Message>
         _pendingRequests.FailExpired(now, "Check that the primary and a quorum of the servers are running.", effects);
         _failover.Tick(now, effects);
     }
+
+    public IReadOnlyList<string> DescribeState() =>
+        [$"{_replica.Role}", $"view {_replica.View}", $"last ID {_replica.LastIssuedId}"];
 }

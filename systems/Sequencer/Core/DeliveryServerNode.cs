@@ -41,6 +41,9 @@ internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<
 
     public void Tick(Instant now, Effects<SequencerMessage> effects) { }
 
+    public IReadOnlyList<string> DescribeState() =>
+        [$"delivered {LastDeliveredId}", $"held back {_holdBackQueue.Count}"];
+
     private void DeliverInOrder(Effects<SequencerMessage> effects)
     {
         while (_holdBackQueue.TryPeek(out var lowest, out _) && lowest.FirstId <= LastDeliveredId + 1)

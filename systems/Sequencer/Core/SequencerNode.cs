@@ -105,6 +105,8 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         }
     }
 
+    public IReadOnlyList<string> DescribeState() => [$"last ID {_lastIssuedId}", $"queue {_waitingClients.Count}"];
+
     private void IssueBatch(Instant now, Effects<SequencerMessage> effects)
     {
         var batch = new Batch(_lastIssuedId + 1, [.. _waitingClients]);

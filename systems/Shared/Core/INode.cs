@@ -25,4 +25,7 @@ internal interface INode<TMessage>
 
     /// <summary>Handles the timeouts that are due. It must move <see cref="NextTickAt"/> into the future.</summary>
     void Tick(Instant now, Effects<TMessage> effects);
+
+    /// <summary>Returns the state that a diagram shows, as a few short items such as "term 3".</summary>
+    IReadOnlyList<string> DescribeState() => [];
 }

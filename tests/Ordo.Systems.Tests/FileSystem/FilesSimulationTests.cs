@@ -16,7 +16,7 @@ public sealed class FilesSimulationTests
     {
         for (var seed = 1UL; seed <= 100; seed++)
         {
-            var failure = Record.Exception(() => FilesScenario.Run(seed, trace: null));
+            var failure = Record.Exception(() => FilesScenario.Run(seed, recording: null));
             Assert.True(failure is null, $"Seed {seed}: {failure}");
         }
     }
@@ -106,7 +106,7 @@ public sealed class FilesSimulationTests
     private static void AssertBugDetected(
         string invariant,
         FilesScenario.NodeFactory createNode,
-        Action<ulong, TextWriter?, FilesScenario.NodeFactory> run
+        Action<ulong, Recording?, FilesScenario.NodeFactory> run
     )
     {
         for (var seed = 1UL; seed <= MaxSeedsToFindBug; seed++)

@@ -14,7 +14,7 @@ public sealed class SequencerSimulationTests
     [Fact]
     public void Invariants_hold_through_crashes_lost_disks_reordering_and_partitions()
     {
-        Assert.All(TestSeed.GetSeeds(fixedCount: 100), seed => SequencerScenario.Run(seed, trace: null));
+        Assert.All(TestSeed.GetSeeds(fixedCount: 100), seed => SequencerScenario.Run(seed, recording: null));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class SequencerSimulationTests
         {
             for (var seed = 1UL; seed <= MaxSeedsToFindBug; seed++)
             {
-                SequencerScenario.Run(seed, trace: null, (number, node) =>
+                SequencerScenario.Run(seed, recording: null, (number, node) =>
                     (number == SequencerScenario.SequencerNodeNumber) == inSequencer ? injectBug(node) : node
                 );
             }

@@ -22,7 +22,7 @@ internal sealed class FilesBootstrapScenario
     private readonly int[] _unwipedServerNumbers;
     private readonly SimulatedCluster<Message> _cluster;
 
-    private FilesBootstrapScenario(ulong seed, TextWriter? trace, FilesScenario.NodeFactory createNode)
+    private FilesBootstrapScenario(ulong seed, Recording? recording, FilesScenario.NodeFactory createNode)
     {
         _random = new SeededRandom(seed);
         _serverNumbers = [.. Enumerable.Range(0, _random.NextBool(0.7) ? 3 : 5)];
@@ -31,7 +31,13 @@ internal sealed class FilesBootstrapScenario
             .. _serverNumbers.OrderBy(_ => _random.Next(1000)).Take((_serverNumbers.Length / 2) + 1),
         ];
         _unwipedServerNumbers = [.. _serverNumbers.Except(_wipedServerNumbers)];
-        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, NetworkChannelKind.Fifo, trace);
+        _cluster = new SimulatedCluster<Message>(
+            _random,
+            _serverNumbers,
+            CreateNode,
+            NetworkChannelKind.Fifo,
+            recording
+        );
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records) =>
             createNode(
@@ -40,8 +46,8 @@ internal sealed class FilesBootstrapScenario
             );
     }
 
-    public static void Run(ulong seed, TextWriter? trace, FilesScenario.NodeFactory createNode) =>
-        new FilesBootstrapScenario(seed, trace, createNode).Run();
+    public static void Run(ulong seed, Recording? recording, FilesScenario.NodeFactory createNode) =>
+        new FilesBootstrapScenario(seed, recording, createNode).Run();
 
     private void Run()
     {

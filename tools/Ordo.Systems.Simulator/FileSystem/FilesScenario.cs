@@ -39,12 +39,18 @@ internal sealed class FilesScenario
     private readonly HashSet<int> _serversWithAdoptedHistory = [];
     private int _createdAppendCommandCount;
 
-    private FilesScenario(ulong seed, TextWriter? trace, NodeFactory createNode)
+    private FilesScenario(ulong seed, Recording? recording, NodeFactory createNode)
     {
         _random = new SeededRandom(seed);
         _serverNumbers = [.. Enumerable.Range(0, _random.NextBool(0.6) ? 3 : (int)_random.NextInRange(4, 5))];
         var replayWindowBytes = (int)_random.NextInRange(200, 3000);
-        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, NetworkChannelKind.Fifo, trace)
+        _cluster = new SimulatedCluster<Message>(
+            _random,
+            _serverNumbers,
+            CreateNode,
+            NetworkChannelKind.Fifo,
+            recording
+        )
         {
             OnStep = ObserveStep,
             CanLoseDisk = TryApproveDiskLoss,
@@ -61,16 +67,16 @@ internal sealed class FilesScenario
     public delegate INode<Message> NodeFactory(FilesNodeOptions options, IReadOnlyList<byte[]> records);
 
     /// <summary>Runs this scenario and then <see cref="FilesBootstrapScenario"/>, without injected bugs.</summary>
-    public static void Run(ulong seed, TextWriter? trace)
+    public static void Run(ulong seed, Recording? recording)
     {
         NodeFactory createNode = (options, records) => new FilesNode(options, records);
-        Run(seed, trace, createNode);
-        trace?.WriteLine("The bootstrap scenario starts, with new servers.");
-        FilesBootstrapScenario.Run(seed, trace, createNode);
+        Run(seed, recording, createNode);
+        recording?.ReplaceCluster("The bootstrap scenario starts, with new servers and a new clock.");
+        FilesBootstrapScenario.Run(seed, recording, createNode);
     }
 
-    public static void Run(ulong seed, TextWriter? trace, NodeFactory createNode) =>
-        new FilesScenario(seed, trace, createNode).Run();
+    public static void Run(ulong seed, Recording? recording, NodeFactory createNode) =>
+        new FilesScenario(seed, recording, createNode).Run();
 
     private static void CheckInvariant(bool condition, string invariant, Func<string> details)
     {

@@ -22,14 +22,14 @@ internal sealed class PrimaryBackupScenario
 
     /// <param name="seed">Determines the size of the cluster, the workload and the faults.</param>
     /// <param name="protocol">The protocol under test.</param>
-    /// <param name="trace">Receives a line for each event, if it is not null.</param>
+    /// <param name="recording">Receives each step, if it is not null.</param>
     /// <param name="injectBug">
     /// Replaces the normal node factory. Tests use it to create faulty nodes and verify that the checkers detect them.
     /// </param>
     public PrimaryBackupScenario(
         ulong seed,
         OrderingProtocol protocol,
-        TextWriter? trace = null,
+        Recording? recording = null,
         Func<IdServerNodeSettings, PersistedServerState?, INode<Message>>? injectBug = null
     )
     {
@@ -41,7 +41,7 @@ internal sealed class PrimaryBackupScenario
         // reordering.
         var isFifo = protocol == OrderingProtocol.Multicast || _random.NextBool(0.5);
         var channelKind = isFifo ? NetworkChannelKind.Fifo : NetworkChannelKind.Unordered;
-        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, channelKind, trace)
+        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, channelKind, recording)
         {
             OnStep = _checker.OnStep,
             CanLoseDisk = _checker.TryApproveDiskLoss,
@@ -62,11 +62,11 @@ internal sealed class PrimaryBackupScenario
         }
     }
 
-    public static void RunPrimaryProtocol(ulong seed, TextWriter? trace) =>
-        new PrimaryBackupScenario(seed, OrderingProtocol.Primary, trace).Run();
+    public static void RunPrimaryProtocol(ulong seed, Recording? recording) =>
+        new PrimaryBackupScenario(seed, OrderingProtocol.Primary, recording).Run();
 
-    public static void RunMulticastProtocol(ulong seed, TextWriter? trace) =>
-        new PrimaryBackupScenario(seed, OrderingProtocol.Multicast, trace).Run();
+    public static void RunMulticastProtocol(ulong seed, Recording? recording) =>
+        new PrimaryBackupScenario(seed, OrderingProtocol.Multicast, recording).Run();
 
     public void Run()
     {

@@ -42,12 +42,13 @@ internal sealed class SequencerScenario
 
     private SequencerScenario(
         ulong seed,
-        TextWriter? trace,
+        Recording? recording,
         Func<int, INode<SequencerMessage>, INode<SequencerMessage>> decorate
     )
     {
         _random = new SeededRandom(seed);
         _decorateNode = decorate;
+        recording?.NameProcess(SequencerNodeNumber, "Sequencer");
         _serverNumbers = [.. Enumerable.Range(1, 1 + _random.Next(5))];
         _lastDeliveredIdByServer = _serverNumbers.ToDictionary(server => server, _ => 0L);
         _cluster = new SimulatedCluster<SequencerMessage>(
@@ -55,7 +56,7 @@ internal sealed class SequencerScenario
             [SequencerNodeNumber, .. _serverNumbers],
             CreateNode,
             _random.NextBool(0.5) ? NetworkChannelKind.Fifo : NetworkChannelKind.Unordered,
-            trace
+            recording
         )
         {
             OnStep = ObserveStep,
@@ -70,16 +71,16 @@ internal sealed class SequencerScenario
         Healthy,
     }
 
-    public static void Run(ulong seed, TextWriter? trace) => Run(seed, trace, (_, node) => node);
+    public static void Run(ulong seed, Recording? recording) => Run(seed, recording, (_, node) => node);
 
     /// <param name="decorate">
     /// Receives a node's ID and the node, and returns the node to run. Tests return a wrapper that injects a bug.
     /// </param>
     public static void Run(
         ulong seed,
-        TextWriter? trace,
+        Recording? recording,
         Func<int, INode<SequencerMessage>, INode<SequencerMessage>> decorate
-    ) => new SequencerScenario(seed, trace, decorate).Run();
+    ) => new SequencerScenario(seed, recording, decorate).Run();
 
     private static void CheckInvariant(bool condition, string invariant, Func<string> details)
     {
@@ -222,6 +223,8 @@ internal sealed class SequencerScenario
                 );
             }
         }
+
+        public IReadOnlyList<string> DescribeState() => server.DescribeState();
 
         public void Start(Instant now, Effects<SequencerMessage> effects) => server.Start(now, effects);
 

@@ -9,10 +9,10 @@ namespace Ordo.Systems.Simulator.Shared;
 /// <summary>One algorithm together with its workload and its checkers.</summary>
 /// <param name="Name">The name on the command line.</param>
 /// <param name="Run">
-/// Simulates one seed and writes a trace if it gets a writer. It throws an <see cref="InvariantViolationException"/> if
-/// a checker fails.
+/// Simulates one seed and records its steps if it gets a recording. It throws an
+/// <see cref="InvariantViolationException"/> if a checker fails.
 /// </param>
-internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
+internal sealed record Scenario(string Name, Action<ulong, Recording?> Run)
 {
     public static IReadOnlyList<Scenario> All { get; } =
     [
@@ -23,6 +23,21 @@ internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
         new("chord", ChordScenario.Run),
         new("raft", RaftScenario.Run),
     ];
+
+    /// <returns>The reason why the seed has failed, or null if it has passed.</returns>
+    public string? FindFailure(ulong seed, Recording? recording)
+    {
+        try
+        {
+            Run(seed, recording);
+            return null;
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            recording?.AddFailure($"The run has failed. {error.Message}");
+            return error is InvariantViolationException ? error.Message : error.ToString();
+        }
+    }
 }
 
 /// <summary>A checker has found a violation.</summary>

@@ -26,14 +26,15 @@ internal enum NetworkChannelKind
 /// <param name="nodeNumbers">The numbers that identify the nodes, such as 1, 2 and 3.</param>
 /// <param name="createNode">Creates a node from its number and its persisted records.</param>
 /// <param name="channelKind">How the network behaves.</param>
-/// <param name="trace">Receives a line for each event, if it is not null.</param>
+/// <param name="recording">Receives each step, if it is not null.</param>
 internal sealed class SimulatedCluster<TMessage>(
     SeededRandom random,
     IReadOnlyList<int> nodeNumbers,
     Func<int, IReadOnlyList<byte[]>, INode<TMessage>> createNode,
     NetworkChannelKind channelKind,
-    TextWriter? trace
+    Recording? recording
 )
+    where TMessage : notnull
 {
     private const int MaxScheduledEventsPerRun = 5_000_000;
     private const double MessageLossProbability = 0.005;
@@ -47,7 +48,7 @@ internal sealed class SimulatedCluster<TMessage>(
     private readonly PriorityQueue<Action, (long Microseconds, long Sequence)> _events = new();
     private readonly Dictionary<(int Low, int High), Connection> _connections = [];
     private readonly HashSet<(int From, int To)> _blockedLinks = [];
-    private readonly Dictionary<long, Action<TMessage>> _responseCallbacks = [];
+    private readonly Dictionary<long, (string ClientName, Action<TMessage> OnResponse)> _openRequests = [];
     private long _scheduledEventCount;
     private long _lastClientRequestNumber;
     private bool _faultsEnabled;
@@ -92,7 +93,11 @@ internal sealed class SimulatedCluster<TMessage>(
     /// </summary>
     public void HealAndRunWithoutFaults(TimeSpan duration)
     {
-        trace?.WriteLine($"{Now} all faults end");
+        if (_faultsEnabled)
+        {
+            recording?.AddNote(Now, "All faults end.");
+        }
+
         _faultsEnabled = false;
         _blockedLinks.Clear();
         foreach (var number in nodeNumbers)
@@ -106,16 +111,35 @@ internal sealed class SimulatedCluster<TMessage>(
     public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
 
     /// <summary>Sends a client request to a node. The callback is never called if the node does not respond.</summary>
-    public void SendRequest(int number, TMessage request, Action<TMessage> onResponse)
+    /// <param name="clientName">The name in a recording. By default, the clients are numbered.</param>
+    public void SendRequest(int number, TMessage request, Action<TMessage> onResponse, string? clientName = null)
     {
-        var node = _hosts[number].Node;
         var client = Address.ForClient(++_lastClientRequestNumber);
-        _responseCallbacks[client.Number] = onResponse;
-        ScheduleInput(number, node, Now + RandomNetworkDelay(), effects =>
+        clientName ??= $"{client}";
+        _openRequests[client.Number] = (clientName, onResponse);
+        var sent = recording?.AddRequest(Now, clientName, request);
+        ScheduleMessage(client, number, request, Now + RandomNetworkDelay(), sent);
+    }
+
+    /// <summary>Starts a node, unless it is running.</summary>
+    public void StartNode(int number)
+    {
+        var host = _hosts[number];
+        if (host.Node is not null)
         {
-            trace?.WriteLine($"{Now} {number} <- {client}: {request}");
-            node!.Receive(client, request, Now, effects);
-        });
+            return;
+        }
+
+        if (_faultsEnabled && random.NextBool(0.1) && CanLoseDisk(number))
+        {
+            recording?.AddFault(Now, number, StepKind.Fault, "loses its disk");
+            host.PersistedRecords.Clear();
+        }
+
+        recording?.BeginStep(Now, number, StepKind.Start, "starts");
+        var node = createNode(number, [.. host.PersistedRecords]);
+        (host.Node, host.PausedUntil, host.TimerDueAt) = (node, Now, Instant.DistantFuture);
+        StepNode(number, effects => node.Start(Now, effects));
     }
 
     /// <summary>Crashes a node now, and starts it again after the downtime.</summary>
@@ -124,7 +148,7 @@ internal sealed class SimulatedCluster<TMessage>(
         KillNode(number);
         if (losesDisk)
         {
-            trace?.WriteLine($"{Now} {number} loses its disk");
+            recording?.AddFault(Now, number, StepKind.Fault, "loses its disk");
             _hosts[number].PersistedRecords.Clear();
         }
 
@@ -174,13 +198,13 @@ internal sealed class SimulatedCluster<TMessage>(
                     _hosts[number].PausedUntil,
                     Now + RandomMilliseconds(100, 2000)
                 );
-                trace?.WriteLine($"{Now} {number} is paused until {_hosts[number].PausedUntil}");
+                recording?.AddFault(Now, number, StepKind.Fault, $"paused until {_hosts[number].PausedUntil}");
                 break;
             case < 7:
                 CreateNetworkPartition();
                 break;
             default:
-                trace?.WriteLine($"{Now} the partition heals");
+                recording?.AddNote(Now, "The partition heals.");
                 _blockedLinks.Clear();
                 break;
         }
@@ -202,27 +226,7 @@ internal sealed class SimulatedCluster<TMessage>(
             }
         }
 
-        trace?.WriteLine($"{Now} partition blocks {string.Join(' ', _blockedLinks)}");
-    }
-
-    private void StartNode(int number)
-    {
-        var host = _hosts[number];
-        if (host.Node is not null)
-        {
-            return;
-        }
-
-        if (_faultsEnabled && random.NextBool(0.1) && CanLoseDisk(number))
-        {
-            trace?.WriteLine($"{Now} {number} loses its disk");
-            host.PersistedRecords.Clear();
-        }
-
-        trace?.WriteLine($"{Now} {number} starts");
-        var node = createNode(number, [.. host.PersistedRecords]);
-        (host.Node, host.PausedUntil, host.TimerDueAt) = (node, Now, Instant.DistantFuture);
-        StepNode(number, effects => node.Start(Now, effects));
+        recording?.AddNote(Now, $"A partition blocks the links {string.Join(' ', _blockedLinks)}.");
     }
 
     private void CrashNodeAndScheduleRestart(int number)
@@ -245,7 +249,7 @@ internal sealed class SimulatedCluster<TMessage>(
     private void KillNode(int number)
     {
         var isSilent = random.NextBool(0.3);
-        trace?.WriteLine($"{Now} {number} {(isSilent ? "loses power" : "crashes")}");
+        recording?.AddFault(Now, number, StepKind.Crash, isSilent ? "loses power" : "crashes");
         _hosts[number].Node = null;
         if (!isSilent)
         {
@@ -265,6 +269,7 @@ internal sealed class SimulatedCluster<TMessage>(
         var host = _hosts[number];
         var effects = new Effects<TMessage>();
         input(effects);
+        recording?.EndStep(host.Node!, effects);
         var crashes =
             _faultsEnabled && effects.RecordsToPersist.Count > 0 && random.NextBool(CrashDuringStepProbability);
         if (crashes && random.NextBool(0.5))
@@ -279,11 +284,6 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         host.PersistedRecords.AddRange(effects.RecordsToPersist);
-        foreach (var line in effects.ConsoleLines)
-        {
-            trace?.WriteLine($"{Now} {number} prints: {line}");
-        }
-
         OnStep?.Invoke(number, effects);
         var sentCount = crashes ? random.Next(effects.OutgoingMessages.Count + 1) : effects.OutgoingMessages.Count;
         foreach (var (to, message) in effects.OutgoingMessages.Take(sentCount))
@@ -312,7 +312,9 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         host.TimerDueAt = dueAt;
-        ScheduleInput(number, node, dueAt, effects =>
+        ScheduleAt(dueAt, () => DeliverInputWhenUnpaused(number, new Input(node, Tick)));
+
+        void Tick(Effects<TMessage> effects)
         {
             if (host.TimerDueAt <= Now)
             {
@@ -321,19 +323,24 @@ internal sealed class SimulatedCluster<TMessage>(
 
             if (node.NextTickAt <= Now)
             {
+                recording?.BeginStep(Now, number, StepKind.Timer, "timer");
                 node.Tick(Now, effects);
             }
-        });
+        }
     }
 
     private void Send(int from, Address to, TMessage message)
     {
+        var sent = recording?.OnSent(message);
         if (to.IsClient)
         {
-            trace?.WriteLine($"{Now} {to} <- {from}: {message}");
-            if (_responseCallbacks.Remove(to.Number, out var onResponse))
+            if (_openRequests.Remove(to.Number, out var request))
             {
-                ScheduleAfter(RandomNetworkDelay(), () => onResponse(message));
+                ScheduleAfter(RandomNetworkDelay(), () =>
+                {
+                    recording?.AddResponse(Now, request.ClientName, sent!);
+                    request.OnResponse(message);
+                });
             }
 
             return;
@@ -345,7 +352,7 @@ internal sealed class SimulatedCluster<TMessage>(
             _blockedLinks.Contains((from, receiver)) || (_faultsEnabled && random.NextBool(MessageLossProbability));
         if (receiver != from && isLost)
         {
-            trace?.WriteLine($"{Now} {receiver} <- {from} is lost: {message}");
+            recording?.AddLoss(Now, receiver, sent!);
             if (channelKind == NetworkChannelKind.Fifo)
             {
                 BreakConnection(
@@ -362,12 +369,14 @@ internal sealed class SimulatedCluster<TMessage>(
         var node = _hosts[receiver].Node;
         if (node is null || (channelKind == NetworkChannelKind.Fifo && connection.BelongsToEarlierProcess(this)))
         {
+            recording?.AddLoss(Now, receiver, sent!);
             BreakConnection(from, receiver, connection);
             return;
         }
 
         if (Now < connection.BrokenUntil)
         {
+            recording?.AddLoss(Now, receiver, sent!);
             return;
         }
 
@@ -378,11 +387,19 @@ internal sealed class SimulatedCluster<TMessage>(
             arrival = connection.ReserveArrivalTime(receiver, arrival);
         }
 
-        ScheduleInput(receiver, node, arrival, effects =>
+        ScheduleMessage(Address.ForNode(from), receiver, message, arrival, sent);
+    }
+
+    private void ScheduleMessage(Address from, int receiver, TMessage message, Instant arrival, SentMessage? sent)
+    {
+        var node = _hosts[receiver].Node;
+        ScheduleAt(arrival, () => DeliverInputWhenUnpaused(receiver, new Input(node, Receive, sent)));
+
+        void Receive(Effects<TMessage> effects)
         {
-            trace?.WriteLine($"{Now} {receiver} <- {from}: {message}");
-            node.Receive(Address.ForNode(from), message, Now, effects);
-        });
+            recording?.BeginReceive(Now, receiver, sent!);
+            node!.Receive(from, message, Now, effects);
+        }
     }
 
     /// <summary>Reports a broken connection to both ends, after the messages that are already on their way.</summary>
@@ -404,34 +421,27 @@ internal sealed class SimulatedCluster<TMessage>(
         {
             // Look up the node only when the failure is detected. A node that has restarted by then must be notified
             // too, because its messages on the broken connection were also lost.
-            ScheduleAt(detectedAt, () =>
-            {
-                var node = _hosts[number].Node;
-                DeliverInputWhenUnpaused(number, node, effects =>
-                {
-                    if (ReportsOnlyRefusedConnections && GetNode(peer) is not null)
-                    {
-                        return;
-                    }
+            ScheduleAt(detectedAt, () => DeliverInputWhenUnpaused(number, new Input(GetNode(number), Notify)));
 
-                    trace?.WriteLine($"{Now} {number} is disconnected from {peer}");
-                    node!.OnDisconnected(Address.ForNode(peer), Now, effects);
-                });
-            });
+            void Notify(Effects<TMessage> effects)
+            {
+                if (!ReportsOnlyRefusedConnections || GetNode(peer) is null)
+                {
+                    recording?.BeginStep(Now, number, StepKind.Disconnect, $"disconnected from {peer}");
+                    GetNode(number)!.OnDisconnected(Address.ForNode(peer), Now, effects);
+                }
+            }
         }
     }
 
     /// <summary>
-    /// Schedules an input, such as a message, for a node. The input is dropped if the node crashes before it is due.
+    /// Hands an input to a process. A paused process gets its inputs later, in the same order. The input is dropped if
+    /// the process has crashed in the meantime.
     /// </summary>
-    private void ScheduleInput(int number, INode<TMessage>? node, Instant dueAt, Action<Effects<TMessage>> input) =>
-        ScheduleAt(dueAt, () => DeliverInputWhenUnpaused(number, node, input));
-
-    /// <summary>Hands an input to a process. A paused process gets its inputs later, in the same order.</summary>
-    private void DeliverInputWhenUnpaused(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
+    private void DeliverInputWhenUnpaused(int number, Input input)
     {
         var host = _hosts[number];
-        host.PendingInputs.Enqueue((node, input));
+        host.PendingInputs.Enqueue(input);
         Drain();
 
         void Drain()
@@ -446,7 +456,11 @@ internal sealed class SimulatedCluster<TMessage>(
             {
                 if (next.Node is not null && next.Node == host.Node)
                 {
-                    StepNode(number, next.Input);
+                    StepNode(number, next.Handle);
+                }
+                else if (next.Message is not null)
+                {
+                    recording?.AddLoss(Now, number, next.Message);
                 }
             }
         }
@@ -471,11 +485,16 @@ internal sealed class SimulatedCluster<TMessage>(
     private TimeSpan RandomMilliseconds(double min, double max) =>
         random.NextInRange(TimeSpan.FromMilliseconds(min), TimeSpan.FromMilliseconds(max));
 
+    /// <summary>A message, a timer or a broken connection for one process.</summary>
+    /// <param name="Node">The process, or null if the node was down.</param>
+    /// <param name="Message">The recorded message, if the input is one and the run is being recorded.</param>
+    private sealed record Input(INode<TMessage>? Node, Action<Effects<TMessage>> Handle, SentMessage? Message = null);
+
     /// <summary>A machine with its disk, and the process that runs on it.</summary>
     private sealed class SimulatedHost
     {
         public List<byte[]> PersistedRecords { get; } = [];
-        public Queue<(INode<TMessage>? Node, Action<Effects<TMessage>> Input)> PendingInputs { get; } = [];
+        public Queue<Input> PendingInputs { get; } = [];
         public INode<TMessage>? Node { get; set; }
         public Instant PausedUntil { get; set; }
         public Instant TimerDueAt { get; set; }

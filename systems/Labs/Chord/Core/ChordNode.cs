@@ -104,6 +104,16 @@ internal sealed class ChordNode(Address address, long incarnation, Address regis
         }
     }
 
+    public IReadOnlyList<string> DescribeState() =>
+        _table is null
+            ? ["not in the ring"]
+            :
+            [
+                $"ID {_table.Self.Id}",
+                $"fingers {string.Join(' ', _table.Fingers.Select(finger => finger.Id))}",
+                $"keys {_replica.Keys.Count()}",
+            ];
+
     /// <summary>Takes one step of a lookup. A dropped lookup is repeated by its origin.</summary>
     private void FindSuccessor(Lookup lookup, Effects<ChordMessage> effects)
     {

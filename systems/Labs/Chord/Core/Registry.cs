@@ -100,6 +100,13 @@ internal sealed class Registry(View initialView, long incarnation, TimeSpan fail
         _problem.Set(DescribeProblem(), effects);
     }
 
+    public IReadOnlyList<string> DescribeState() =>
+        [
+            $"view {_view.Id.Version}",
+            $"ring of {_view.Ring.Members.Count}",
+            _view.Next is { } next ? $"proposes a ring of {next.Members.Count}" : "stable",
+        ];
+
     /// <summary>Handles a node whose view this registry does not know, and warns the operators of both.</summary>
     private void HandleForeignHeartbeat(Address from, Heartbeat heartbeat, Effects<ChordMessage> effects)
     {

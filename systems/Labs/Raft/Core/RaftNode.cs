@@ -113,6 +113,14 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
         // The election timer is the only failure detector.
     }
 
+    public IReadOnlyList<string> DescribeState() =>
+        [
+            $"{State}",
+            $"term {Term}",
+            VotedFor is null ? "no vote" : $"voted for {VotedFor}",
+            LeaderId is null ? "no leader" : $"leader is {LeaderId}",
+        ];
+
     private RequestVoteResult HandleRequestVote(RequestVote request, Effects<RaftMessage> effects)
     {
         if (request.Term != Term || VotedFor is not null)

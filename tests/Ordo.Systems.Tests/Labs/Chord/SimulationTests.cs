@@ -13,7 +13,7 @@ public sealed class SimulationTests
     public void Keys_survive_random_faults()
     {
         var count = TestRun.ChooseCount(usual: 20, exhaustive: 200);
-        Assert.All(TestSeed.GetSeeds(count, count), seed => ChordScenario.Run(seed, trace: null));
+        Assert.All(TestSeed.GetSeeds(count, count), seed => ChordScenario.Run(seed, recording: null));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class ElectionSimulationTests
     public void Elections_survive_random_faults()
     {
         var count = TestRun.ChooseCount(usual: 20, exhaustive: 200);
-        Assert.All(TestSeed.GetSeeds(count, count), seed => RaftScenario.Run(seed, trace: null));
+        Assert.All(TestSeed.GetSeeds(count, count), seed => RaftScenario.Run(seed, recording: null));
     }
 
     [Fact]

@@ -42,11 +42,13 @@ internal sealed partial class ChordScenario
     /// <summary>The nodes that the registry's latest warning offers to remove.</summary>
     private List<int> _awaitedIds = [];
 
-    private ChordScenario(ulong seed, Func<INode<ChordMessage>, INode<ChordMessage>> wrap, TextWriter? trace)
+    private ChordScenario(ulong seed, Func<INode<ChordMessage>, INode<ChordMessage>> wrap, Recording? recording)
     {
         _random = new SeededRandom(seed);
         _nodeCount = (int)_random.NextInRange(2, 8);
         _views = [View.CreateEmpty(NextIncarnation(), bits: (int)_random.NextInRange(3, 10))];
+        recording?.NameProcess(RegistryNumber, "Registry");
+        recording?.NameProcess(SecondRegistryNumber, "Registry 2");
 
         // With a short timeout, the registry also removes nodes that are still running.
         _failureTimeout = RandomSeconds(0.3, 2);
@@ -59,7 +61,7 @@ internal sealed partial class ChordScenario
                     OnArrival(number, message)
                 ),
             NetworkChannelKind.Unordered,
-            trace
+            recording
         )
         {
             CanCrash = CanCrash,
@@ -74,10 +76,11 @@ internal sealed partial class ChordScenario
 
     private View CurrentView => _views[^1];
 
-    public static void Run(ulong seed, TextWriter? trace) => new ChordScenario(seed, server => server, trace).Run();
+    public static void Run(ulong seed, Recording? recording) =>
+        new ChordScenario(seed, server => server, recording).Run();
 
     public static void RunWithBug(ulong seed, Func<INode<ChordMessage>, INode<ChordMessage>> injectBug) =>
-        new ChordScenario(seed, injectBug, trace: null).Run();
+        new ChordScenario(seed, injectBug, recording: null).Run();
 
     private void Run()
     {

@@ -4,7 +4,9 @@ using Ordo.Systems.Shared.Core;
 
 namespace Ordo.Systems.Simulator.Labs.Chord;
 
-/// <summary>Runs a server on a machine that can lose power. Unlike a crash, that causes no refused connections.</summary>
+/// <summary>
+/// Runs a server on a machine that can lose power. Unlike a crash, that causes no refused connections.
+/// </summary>
 /// <param name="onArrival">Sees each message first, and returns whether the server receives it.</param>
 internal sealed class Machine(INode<ChordMessage> server, Func<ChordMessage, bool> onArrival) : INode<ChordMessage>
 {
@@ -14,6 +16,8 @@ internal sealed class Machine(INode<ChordMessage> server, Func<ChordMessage, boo
     public bool IsLeaving { get; set; }
 
     public Instant NextTickAt => HasPower ? server.NextTickAt : Instant.DistantFuture;
+
+    public IReadOnlyList<string> DescribeState() => HasPower ? server.DescribeState() : ["no power"];
 
     public void Start(Instant now, Effects<ChordMessage> effects) => server.Start(now, effects);
 

@@ -23,11 +23,17 @@ internal sealed class RaftScenario
     /// <summary>The terms in which a server restarted and then voted differently. They can have two leaders.</summary>
     private readonly HashSet<long> _termsWithForgottenVote = [];
 
-    private RaftScenario(ulong seed, TextWriter? trace, Func<RaftNode, INode<RaftMessage>> wrapNode)
+    private RaftScenario(ulong seed, Recording? recording, Func<RaftNode, INode<RaftMessage>> wrapNode)
     {
         var random = new SeededRandom(seed);
         _ids = [.. Enumerable.Range(0, (int)random.NextInRange(3, 7))];
-        _cluster = new(random, _ids, (id, _) => wrapNode(CreateNode(id, random)), NetworkChannelKind.Unordered, trace)
+        _cluster = new(
+            random,
+            _ids,
+            (id, _) => wrapNode(CreateNode(id, random)),
+            NetworkChannelKind.Unordered,
+            recording
+        )
         {
             OnStep = (id, _) =>
             {
@@ -37,11 +43,12 @@ internal sealed class RaftScenario
         };
     }
 
-    public static void Run(ulong seed, TextWriter? trace) => new RaftScenario(seed, trace, node => node).Simulate();
+    public static void Run(ulong seed, Recording? recording) =>
+        new RaftScenario(seed, recording, node => node).Simulate();
 
     /// <summary>Runs faulty nodes, to show that the checkers catch them.</summary>
     public static void RunWithBug(ulong seed, Func<RaftNode, INode<RaftMessage>> injectBug) =>
-        new RaftScenario(seed, trace: null, injectBug).Simulate();
+        new RaftScenario(seed, recording: null, injectBug).Simulate();
 
     private RaftNode CreateNode(int id, SeededRandom random)
     {
