@@ -12,7 +12,7 @@ simulate.SetAction(parseResult =>
 {
     var scenario = Scenario.All.Single(candidate => candidate.Name == parseResult.GetValue(system));
     var isTraced = parseResult.GetValue(seed) is not null && parseResult.GetResult(seeds) is null or { Implicit: true };
-    var recording = isTraced ? new Recording() : null;
+    var recording = isTraced ? new Recording(Console.Out) : null;
     return Run(scenario, parseResult.GetValue(seed) ?? 1, isTraced ? 1 : parseResult.GetValue(seeds), recording);
 });
 
@@ -102,7 +102,6 @@ static int Run(Scenario scenario, long firstSeed, int count, Recording? recordin
             }
         }
     );
-    recording?.WriteTrace(Console.Out);
     foreach (var (seed, message) in failures.OrderBy(failure => failure.Key).Take(10))
     {
         Console.WriteLine($"Seed {seed}: {message}");

@@ -57,7 +57,7 @@ internal sealed record Example(string Name, string Title, string Explanation, Ac
             "primary",
             "Primary: three clients call three servers",
             "Server 1 is the primary, and orders the requests alone. Every message between servers goes to or from it, "
-                + "so an ID costs four of them. The server that has the client is updated last. Compare this run with "
+                + "so an ID costs four of them. A backup that has forwarded a request is updated last. Compare with "
                 + "the multicast, which has the same clients.",
             recording => CallAllServers(StartIdServers(recording, OrderingProtocol.Primary))
         ),
@@ -90,8 +90,8 @@ internal sealed record Example(string Name, string Title, string Explanation, Ac
             "multicast-crash",
             "Lamport's multicast: one crash stops all servers",
             "Server 3 crashes before it has acknowledged A's request, so the other servers cannot deliver it. They "
-                + "start a new epoch, and skip the ID that they had reserved. A waits until server 3 has returned and "
-                + "joined that epoch.",
+                + "start a new epoch, and skip ID 1, because server 3 might have delivered it. A waits until "
+                + "server 3 has returned and joined that epoch.",
             recording =>
             {
                 var script = StartIdServers(recording, OrderingProtocol.Multicast);
@@ -162,9 +162,9 @@ internal sealed record Example(string Name, string Title, string Explanation, Ac
         new(
             "chord",
             "Chord: saving and finding a key",
-            "The key Kazan has the ID 22, so node 24 owns it. Each node passes the lookup to its farthest finger that "
-                + "does not go beyond 22, which is node 16. That node passes it to its successor. The owner copies the "
-                + "key to node 25 before it responds. It also contacts that node for a read.",
+            "The key Kazan has the ID 22, so node 24 owns it. A lookup starts at the client's node, and jumps to the "
+                + "farthest finger that does not pass 22. That is node 16, whose successor is the owner. The owner "
+                + "copies the key to node 25 before it responds. It also contacts that node for a read.",
             recording =>
             {
                 var script = StartChord(recording);
@@ -178,7 +178,7 @@ internal sealed record Example(string Name, string Title, string Explanation, Ac
             "Chord: the owner of a key crashes",
             "Node 24, which owns the key Kazan, crashes. The registry proposes a ring without it, and node 25 copies "
                 + "its replica to node 26. It repeats the copy, because node 26 did not have the proposal yet. "
-                + "The nodes then update their fingers, and the lookup ends at node 25.",
+                + "Show all heartbeats to see it arrive. The nodes then update their fingers, and node 25 has the key.",
             recording =>
             {
                 var script = StartChord(recording);

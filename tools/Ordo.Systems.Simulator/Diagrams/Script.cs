@@ -72,7 +72,10 @@ internal sealed class Script<TMessage>(
         {
             if (Cluster.Now >= deadline)
             {
-                throw new InvariantViolationException("Progress", $"The example waited in vain for {description}.");
+                throw new InvariantViolationException(
+                    "Progress",
+                    $"The example timed out while waiting for {description}."
+                );
             }
 
             Cluster.RunFor(PollInterval);

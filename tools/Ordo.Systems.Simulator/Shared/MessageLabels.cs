@@ -25,7 +25,7 @@ internal static class MessageLabels
         var isHeartbeat = message switch
         {
             UpdateIdMessage update => update.RequestIds.Count == 0,
-            UpdateAck => cause is { IsHeartbeat: true },
+            UpdateAck or Unavailable => cause is { IsHeartbeat: true },
             ZabHeartbeat or HeartbeatAck or AppendEntries or AppendEntriesResult => true,
             ChordHeartbeat or Announcement or Probe => true,
             _ => false,

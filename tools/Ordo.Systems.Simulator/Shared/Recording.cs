@@ -7,7 +7,8 @@ namespace Ordo.Systems.Simulator.Shared;
 /// <remarks>
 /// A message is recorded in the step in which it arrives or is lost, and names the step that sent it.
 /// </remarks>
-internal sealed class Recording
+/// <param name="trace">Receives each step at once, so that a run that hangs has a trace too.</param>
+internal sealed class Recording(TextWriter? trace = null)
 {
     /// <summary>The process number that all clients share.</summary>
     public const int Clients = -1;
@@ -55,10 +56,14 @@ internal sealed class Recording
         _states[number] = state;
         var reports = effects.OutgoingMessages.Where(sent => sent.To == Address.HostProcess);
         string[] output = [.. effects.ConsoleLines, .. reports.Select(sent => $"To the host: {sent.Message}")];
-        if (step.Kind != StepKind.Timer || hasChanged || output.Length > 0 || effects.OutgoingMessages.Count > 0)
+        if (
+            step.Kind != StepKind.Timer
+            || hasChanged
+            || output.Length + effects.OutgoingMessages.Count + effects.RecordsToPersist.Count > 0
+        )
         {
             _sendingStepIndex = _steps.Count;
-            _steps.Add(step with { State = hasChanged ? state : null, Output = output.Length > 0 ? output : null });
+            Add(step with { State = hasChanged ? state : null, Output = output.Length > 0 ? output : null });
         }
     }
 
@@ -70,7 +75,7 @@ internal sealed class Recording
     public SentMessage AddRequest(Instant now, string client, object request)
     {
         var verb = _waitingClients.Add(client) ? "asks" : "retries";
-        _steps.Add(new Step(now.Microseconds, Clients, StepKind.Request, $"{client} {verb}"));
+        Add(new Step(now.Microseconds, Clients, StepKind.Request, $"{client} {verb}"));
         return MessageLabels.Describe(request, sentIn: _steps.Count - 1, cause: null);
     }
 
@@ -78,16 +83,16 @@ internal sealed class Recording
     {
         _waitingClients.Remove(client);
         var text = $"{client} gets {response.Arguments}";
-        _steps.Add(new Step(now.Microseconds, Clients, StepKind.Response, text) { Message = response });
+        Add(new Step(now.Microseconds, Clients, StepKind.Response, text) { Message = response });
     }
 
     public void AddLoss(Instant now, int receiver, SentMessage message) =>
-        _steps.Add(new Step(now.Microseconds, receiver, StepKind.Loss, $"lost: {message}") { Message = message });
+        Add(new Step(now.Microseconds, receiver, StepKind.Loss, $"lost: {message}") { Message = message });
 
     public void AddFault(Instant now, int node, StepKind kind, string text) =>
-        _steps.Add(new Step(now.Microseconds, node, kind, text));
+        Add(new Step(now.Microseconds, node, kind, text));
 
-    public void AddNote(Instant now, string text) => _steps.Add(new Step(now.Microseconds, null, StepKind.Note, text));
+    public void AddNote(Instant now, string text) => Add(new Step(now.Microseconds, null, StepKind.Note, text));
 
     /// <summary>Ends the processes of a finished scenario, so that another one can continue the recording.</summary>
     public void ReplaceCluster(string note)
@@ -98,34 +103,35 @@ internal sealed class Recording
             AddFault(end, node, StepKind.Crash, "is removed");
         }
 
+        _waitingClients.Clear();
         AddNote(end, note);
     }
 
-    /// <summary>Ends the run with its error, after the step that has thrown it.</summary>
+    /// <summary>Ends the run with its error. If a node has thrown it, that unfinished step is added first.</summary>
     public void AddFailure(string error)
     {
         if (_openStep is not null)
         {
-            _steps.Add(_openStep);
+            Add(_openStep);
         }
 
         AddNote(new Instant(_steps.LastOrDefault()?.Microseconds ?? 0), error);
     }
 
-    public void WriteTrace(TextWriter writer)
+    private void Add(Step step)
     {
-        foreach (var step in _steps)
+        _steps.Add(step);
+        if (trace is null)
         {
-            var process = step.Process is { } number ? $" {GetName(number)}:" : "";
-            var message = step.Message is { } sent
-                ? $", from {GetName(_steps[sent.SentIn].Process!.Value)}: {sent.Details}"
-                : "";
-            var state = step.State is null ? "" : $" => {string.Join(", ", step.State)}";
-            writer.WriteLine($"{new Instant(step.Microseconds)}{process} {step.Text}{message}{state}");
-            foreach (var line in step.Output ?? [])
-            {
-                writer.WriteLine($"    {line}");
-            }
+            return;
         }
+
+        var process = step.Process is { } number ? $" {GetName(number)}:" : "";
+        var message = step.Message is { } sent
+            ? $", from {GetName(_steps[sent.SentIn].Process!.Value)}: {sent.Details}"
+            : "";
+        var state = step.State is null ? "" : $" => {string.Join(", ", step.State)}";
+        var output = string.Concat((step.Output ?? []).Select(line => $"\n    {line}"));
+        trace.WriteLine($"{new Instant(step.Microseconds)}{process} {step.Text}{message}{state}{output}");
     }
 }

@@ -204,7 +204,7 @@ internal sealed class SimulatedCluster<TMessage>(
                 CreateNetworkPartition();
                 break;
             default:
-                recording?.AddNote(Now, "The partition heals.");
+                recording?.AddNote(Now, "All links work.");
                 _blockedLinks.Clear();
                 break;
         }
@@ -274,6 +274,7 @@ internal sealed class SimulatedCluster<TMessage>(
             _faultsEnabled && effects.RecordsToPersist.Count > 0 && random.NextBool(CrashDuringStepProbability);
         if (crashes && random.NextBool(0.5))
         {
+            recording?.AddFault(Now, number, StepKind.Fault, "loses the effects of its last step");
             CrashNodeAndScheduleRestart(number);
             return;
         }
@@ -323,7 +324,7 @@ internal sealed class SimulatedCluster<TMessage>(
 
             if (node.NextTickAt <= Now)
             {
-                recording?.BeginStep(Now, number, StepKind.Timer, "timer");
+                recording?.BeginStep(Now, number, StepKind.Timer, "tick");
                 node.Tick(Now, effects);
             }
         }
@@ -427,7 +428,12 @@ internal sealed class SimulatedCluster<TMessage>(
             {
                 if (!ReportsOnlyRefusedConnections || GetNode(peer) is null)
                 {
-                    recording?.BeginStep(Now, number, StepKind.Disconnect, $"disconnected from {peer}");
+                    recording?.BeginStep(
+                        Now,
+                        number,
+                        StepKind.Disconnect,
+                        $"disconnected from {recording.GetName(peer)}"
+                    );
                     GetNode(number)!.OnDisconnected(Address.ForNode(peer), Now, effects);
                 }
             }

@@ -7,6 +7,7 @@ const characterWidth = 6.2;
 const maxLabelLength = 44;
 const [black, gray, red, green] = ['#1c2330', '#667085', '#b42318', '#14783c'];
 const messageColors = ['#2457d6', '#9a5b00', '#7a3fb5', '#0e7490', '#be185d', '#4d7c0f'];
+const messageNames = []; // A name has the same color in all runs.
 
 const escapeText = text => `${text}`.replace(/[&<>"]/g, character => `&#${character.charCodeAt(0)};`);
 const shorten = text => (text.length > maxLabelLength ? `${text.slice(0, maxLabelLength - 1)}…` : text);
@@ -26,6 +27,9 @@ function analyze(run) {
         const before = step.kind === 'Start' ? [] : (states[step.process] ?? []);
         step.index = index;
         step.hasArrow = step.message?.sentIn >= run.firstShownStep;
+        if (step.hasArrow && !step.message.isHeartbeat && !messageNames.includes(step.message.name)) {
+            messageNames.push(step.message.name);
+        }
         step.changes = (step.state ?? []).filter(item => !before.includes(item));
         if (step.state || step.kind === 'Crash') {
             states = { ...states, [step.process]: step.state };
@@ -33,7 +37,6 @@ function analyze(run) {
         step.states = states; // A process without a state is down.
     }
     run.startTime = run.firstShownStep > 0 ? run.steps[run.firstShownStep].microseconds : 0;
-    run.messageNames = [...new Set(run.steps.filter(step => step.hasArrow).map(step => step.message.name))];
 }
 
 // Returns the rows of a run. A hidden heartbeat is still drawn if it changes the receiver's state or causes a message
@@ -44,7 +47,8 @@ function selectRows(run, showsHeartbeats) {
     for (const step of run.steps.slice(run.firstShownStep).reverse()) {
         const { kind, message, changes, index } = step;
         const isRoutine = message ? message.isHeartbeat : kind === 'Timer' || kind === 'Disconnect';
-        if (showsHeartbeats || !isRoutine || changes.length > 0 || senders.has(index)) {
+        const mayHaveFailed = index === run.steps.length - 2 && run.steps.at(-1).kind === 'Note';
+        if (showsHeartbeats || !isRoutine || changes.length > 0 || senders.has(index) || mayHaveFailed) {
             rows.push(step);
             senders.add(message?.sentIn);
         }
@@ -91,7 +95,7 @@ class Diagram {
             ),
         );
         const top = 54 + lineHeight * Math.max(0, ...Object.values(states).map(state => state?.length ?? 0));
-        const footer = this.countMessages(Infinity).match(/\S.{0,120}(?= |$)/g);
+        const footer = this.countMessages(this.rows.at(-1).index).match(/\S.{0,120}(?= |$)/g);
         const parts = [
             text(this.width / 2, 22, this.run.title, { 'font-size': 16, 'font-weight': 'bold' }),
             this.#drawNames(46) + initialItems.join(''),
@@ -100,7 +104,7 @@ class Diagram {
                 text(this.width / 2, top + this.height + 22 + 16 * index, line, { 'font-size': 12 }),
             ),
         ];
-        return `${this.#wrap(top + this.height + 18 + 16 * footer.length, parts.join('\n'))}\n`;
+        return `${this.#wrap(top + this.height + 18 + 16 * footer.length, parts.join(''))}\n`;
     }
 
     // Counts the messages between different servers that have arrived or been lost up to a step.
@@ -170,7 +174,7 @@ class Diagram {
                 ),
             );
         const boxes = this.rows.map(row => group(row, row.index <= currentIndex ? '1' : '0.25', this.#drawRow(row)));
-        return [...this.run.processes.map(({ number }) => this.#drawLine(number)), arrows.join(''), ...boxes].join(
+        return [...this.run.processes.map(({ number }) => this.#drawLine(number)), ...arrows, ...boxes].join(
             '\n',
         );
     }
@@ -195,7 +199,7 @@ class Diagram {
         if (kind === 'Request' || kind === 'Response' || this.run.steps[message?.sentIn]?.kind === 'Request') {
             return green;
         }
-        const nameIndex = this.run.messageNames.indexOf(message?.name);
+        const nameIndex = messageNames.indexOf(message?.name);
         return nameIndex < 0 || message.isHeartbeat ? gray : messageColors[nameIndex % messageColors.length];
     }
 
@@ -214,7 +218,13 @@ class Diagram {
         const isToSelf = sender.process === row.process;
         const start = [source.x + ((isToSelf ? side : -side) * source.width) / 2, source.y + 2];
         const end = [target.x + (side * target.width) / 2, target.y - (target.lines.length ? 3 : 1)];
-        const control = isToSelf ? [Math.max(side * start[0], side * end[0]) * side + side * 30, start[1]] : start;
+
+        // An arrow that passes another process stays level at first, so that it does not run through that process's step.
+        const bend = Math.abs(source.x - target.x) > 1.5 * this.columnWidth ? 0.7 * (end[0] - start[0]) : 0;
+        const control = [
+            isToSelf ? source.x + side * (Math.max(source.width, target.width) / 2 + 30) : start[0] + bend,
+            start[1],
+        ];
         const angle = Math.atan2(end[1] - control[1], end[0] - control[0]);
         const corners = [-0.35, 0.35].map(turn => [
             end[0] - 9 * Math.cos(angle + turn),

@@ -1,4 +1,4 @@
-// Lets the reader choose a run and step through it. The URL's fragment names the run and the step, as in #raft/12.
+// Lets the reader choose a run and step through it. The URL's fragment names the run and the step's index.
 
 // A long run is drawn only this many rows above and below the current one.
 const rowsAround = 150;
@@ -35,7 +35,8 @@ function moveTo(newPosition) {
     byId('diagram').innerHTML = diagram.drawHeader() + diagram.drawBody(row.index);
     byId('diagram').style.setProperty('--width', `${diagram.width}px`);
     const [current, frame] = [byId('current'), byId('diagram')].map(node => node.getBoundingClientRect());
-    byId('diagram').scrollTop += current.top - frame.top - frame.height / 2;
+    const processX = current.left + (current.width * diagram.boxes.get(row.index).x) / diagram.width;
+    byId('diagram').scrollBy(processX - frame.left - frame.width / 2, current.top - frame.top - frame.height / 2);
     byId('position').value = position;
     byId('counts').textContent = diagram.countMessages(row.index);
     showStep(row);
@@ -55,29 +56,23 @@ function showStep({ process, text, message, output, states }) {
         .join('');
 }
 
-// Returns the next crash, fault or note in a direction, or the end of the run.
-function findFault(direction) {
-    let next = position + direction;
-    while (rows[next] && !['Crash', 'Fault', 'Note'].includes(rows[next].kind)) {
-        next += direction;
-    }
-    return next;
-}
+const isFault = row => ['Crash', 'Fault', 'Note'].includes(row.kind);
+const orStay = index => (index < 0 ? position : index);
 
 const moves = {
-    ArrowLeft: () => position - 1,
-    ArrowRight: () => position + 1,
-    Home: () => 0,
-    End: () => rows.length - 1,
-    p: () => findFault(-1),
-    n: () => findFault(1),
+    ARROWLEFT: () => position - 1,
+    ARROWRIGHT: () => position + 1,
+    HOME: () => 0,
+    END: () => rows.length - 1,
+    P: () => orStay(rows.findLastIndex((row, index) => index < position && isFault(row))),
+    N: () => orStay(rows.findIndex((row, index) => index > position && isFault(row))),
 };
 
 document.addEventListener('keydown', event => {
-    const isForBrowser = event.altKey || event.ctrlKey || event.metaKey || event.target === byId('run');
-    if (moves[event.key] && !isForBrowser) {
+    const move = moves[event.key.toUpperCase()];
+    if (move && !event.altKey && !event.ctrlKey && !event.metaKey) {
         event.preventDefault();
-        moveTo(moves[event.key]());
+        moveTo(move());
     }
 });
 for (const button of document.querySelectorAll('button[data-key]')) {

@@ -24,6 +24,7 @@ internal sealed partial class ChordScenario
 
     private readonly SeededRandom _random;
     private readonly SimulatedCluster<ChordMessage> _cluster;
+    private readonly Recording? _recording;
     private readonly int _nodeCount;
     private readonly TimeSpan _failureTimeout;
     private readonly Dictionary<long, long> _incarnationsByNumber = [];
@@ -45,6 +46,7 @@ internal sealed partial class ChordScenario
     private ChordScenario(ulong seed, Func<INode<ChordMessage>, INode<ChordMessage>> wrap, Recording? recording)
     {
         _random = new SeededRandom(seed);
+        _recording = recording;
         _nodeCount = (int)_random.NextInRange(2, 8);
         _views = [View.CreateEmpty(NextIncarnation(), bits: (int)_random.NextInRange(3, 10))];
         recording?.NameProcess(RegistryNumber, "Registry");
@@ -233,6 +235,7 @@ internal sealed partial class ChordScenario
         foreach (var victim in _victimsOfPowerFailure)
         {
             _machinesByNumber[victim.Address.Number].HasPower = false;
+            _recording?.AddFault(_cluster.Now, (int)victim.Address.Number, StepKind.Fault, "ignores all inputs");
         }
 
         ActAsOperator();
