@@ -27,10 +27,10 @@ jobs:
   integration-tests:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    # .ci/run installs Debian 12 packages, and some tests mount file systems.
+    # .ci/run installs Debian 12 packages, and fault injection needs namespaces, mounts and the host's loop devices.
     container:
       image: node:22-bookworm
-      options: --privileged --init
+      options: --privileged --init --volume /dev:/dev
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5

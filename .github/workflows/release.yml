@@ -13,6 +13,9 @@ defaults:
     shell: bash
 
 jobs:
+  all-tests:
+    uses: ./.github/workflows/all-tests.yml
+
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -68,7 +71,7 @@ jobs:
           "$name/ordo" demo
 
   container-image:
-    needs: smoke-test
+    needs: [all-tests, smoke-test]
     runs-on: ubuntu-latest
     timeout-minutes: 20
     permissions:

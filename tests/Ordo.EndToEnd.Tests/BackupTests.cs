@@ -384,7 +384,6 @@ public sealed class BackupTests
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Restore_warns_if_the_retired_data_is_newer_than_the_backup()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -17,6 +17,7 @@ public sealed class FullDiskTests
     private static readonly Dictionary<string, int> SmallSegmentSettings = new() { ["segmentBytes"] = 9 * 1024 * 1024 };
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Member_with_a_full_disk_is_unavailable_until_space_is_freed()
     {
         SmallDisk? disk = null;
@@ -48,6 +49,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Flood_of_messages_on_a_small_volume_stops_no_number()
     {
         const int VolumeMebibytes = 256;

@@ -11,6 +11,7 @@ public sealed class LogCorruptionRepairTests
     private const int CorruptedByteFileOffset = 100;
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Member_with_a_corrupt_log_recovers_automatically_under_load()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
@@ -32,6 +33,7 @@ public sealed class LogCorruptionRepairTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Corruption_in_a_running_member_is_repaired_without_quarantine()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);

@@ -180,7 +180,6 @@ public sealed class MembershipTests(SharedMember shared)
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task On_etcd_a_dead_member_of_two_can_be_removed_but_the_survivor_cannot()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

@@ -8,6 +8,7 @@ public sealed class QuorumTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
+    [Tier(TestTier.Integration)]
     public async Task Sequence_survives_the_loss_of_a_minority_and_then_a_full_crash(int size)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(size);

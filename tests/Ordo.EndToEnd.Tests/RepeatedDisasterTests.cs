@@ -32,6 +32,7 @@ public sealed class RepeatedDisasterTests : IAsyncDisposable
     [Theory]
     [InlineData("raft")]
     [InlineData("etcd")]
+    [Part(TestPart.Variants)]
     public async Task No_key_gets_the_number_of_another_key(string backend)
     {
         await StartClusterAsync(backend);
@@ -138,7 +139,8 @@ public sealed class RepeatedDisasterTests : IAsyncDisposable
     /// <param name="preservedKeys">Selects the keys that must keep their numbers. A lost key may get a new one.</param>
     private async Task RetryAllKeysAsync(Func<string, bool> preservedKeys)
     {
-        // In the original order, lost keys could get their old numbers by chance, and so hide a counter that is too low.
+        // In the original order, lost keys could get their old numbers by chance, and so hide a counter that is too
+        // low.
         foreach (var ((sequence, key), previous) in _numbersByKey.Reverse().ToList())
         {
             var number = await RequestNumberAsync(sequence, key);

@@ -26,6 +26,24 @@ public sealed class ProgramTests
     public Task Run_finds_no_violation(string backend, int seconds) =>
         AssertSucceedsAsync(CreateOptions(backend, seconds));
 
+    /// <summary>CI has no time for a native build, so this run uses the ordinary one.</summary>
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    [Tier(TestTier.Integration)]
+    [Kind(TestKind.Exclusive)]
+    public Task Short_run_finds_no_violation(string backend) =>
+        AssertSucceedsAsync(
+            $"--backend={backend}",
+            "--seconds=20",
+            $"--seed={TestSeed.Get()}",
+            $"--ordo={Repository.OrdoExecutablePath}",
+            "--only",
+            "kill",
+            "power-loss",
+            "partition"
+        );
+
     [Fact]
     [Part(TestPart.Faults)]
     [Kind(TestKind.Exclusive)]

@@ -17,7 +17,7 @@ public sealed class OpenApiTests
         var sections =
             from operation in _document.Operations
             let definition = operation.Definition
-            let description = $"{(string?)definition["summary"]} {(string?)definition["description"]}".Trim()
+            let description = (string?)definition["summary"] ?? ""
             group new[] { $"`{operation.Method} {operation.Path}`", description } by (string)
                 definition["tags"]![0]! into routes
             select $"## {routes.Key}\n\n{_document.GetTagDescription(routes.Key)}\n\n"

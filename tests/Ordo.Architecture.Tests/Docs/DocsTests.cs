@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Xml.Linq;
 
 namespace Ordo.Architecture.Tests.Docs;
@@ -58,6 +59,16 @@ public sealed class DocsTests
             where !File.Exists(file) || !MarkdownTestLinkParser.DeclaresTestMethod(File.ReadAllText(file), link.Method)
             select $"{link.Page}: {link.Method} is not in {link.Target}";
         Assert.Empty(broken);
+    }
+
+    [Fact]
+    public void Scheduled_workflow_runs_every_part_of_the_tests()
+    {
+        var lines = File.ReadAllLines(Repository.GetFullPath(".github/workflows/all-tests.yml"));
+
+        Assert.All(Enum.GetNames<TestPart>(), part =>
+            Assert.Contains($"          - {JsonNamingPolicy.KebabCaseLower.ConvertName(part)}", lines)
+        );
     }
 
     private static string ReadMarkdownFile(string page) => File.ReadAllText(Repository.GetFullPath(page));

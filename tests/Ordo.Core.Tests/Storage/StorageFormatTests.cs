@@ -3,9 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
 
-/// <summary>
-/// Tests the byte layouts in <c>docs/internals/formats.md</c>. Changing a layout requires a new format version.
-/// </summary>
+/// <summary>Tests the byte layouts of Ordo's files. Changing a layout requires a new format version.</summary>
 public sealed class StorageFormatTests
 {
     private const string ClusterIdHex = "0F1E2D3C4B5A69788796A5B4C3D2E1F0";

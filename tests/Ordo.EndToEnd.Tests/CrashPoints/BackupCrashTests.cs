@@ -3,14 +3,15 @@ using Ordo.Replication;
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills <c>ordo backup</c> at each crash point of an incremental backup and its pruning.</summary>
-[Part(TestPart.CrashPoints)]
+[Part(TestPart.CrashPoints, TestTier.Integration)]
 [Kind(TestKind.Exclusive)]
 public sealed class BackupCrashTests
 {
     [Fact]
     public async Task Interrupted_backup_or_pruning_damages_no_backup()
     {
-        var executable = await NativeBuild.GetExecutablePathAsync();
+        var executable =
+            TestRun.Tier == TestTier.All ? await NativeBuild.GetExecutablePathAsync() : Repository.OrdoExecutablePath;
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: created =>
             created.ExecutablePath = executable
         );

@@ -9,6 +9,7 @@ internal static class CrashPointExplorer
     public const string LiveDatabase = "/history/";
 
     /// <summary>Tests all crash points, and lists them in <c>artifacts/crash-points-NAME.txt</c>.</summary>
+    /// <remarks>The integration tier has time for only one point, which is the first required call.</remarks>
     /// <param name="name">The name of the scenario.</param>
     /// <param name="requiredCall">
     /// Part of a call that is typical of the scenario. The test fails unless a process was killed at such a call.
@@ -20,11 +21,19 @@ internal static class CrashPointExplorer
         var launcher = await CompileLauncherAsync(folder);
         var stopwatch = Stopwatch.StartNew();
         var discovered = (await RunAsync(CrashPoint.None)).ReachedPoints;
+        var firstRequired = discovered.FirstOrDefault(point =>
+            point.Call.Contains(requiredCall, StringComparison.Ordinal)
+        );
         List<CrashPoint> hits = [];
         List<string> report = [];
         foreach (var (index, point) in discovered.Index())
         {
-            if (IsInMiddleOfPreallocation(discovered, index) || IsRedundant(discovered, point, requiredCall))
+            var isInTier = TestRun.Tier == TestTier.All || point == firstRequired;
+            if (
+                !isInTier
+                || IsInMiddleOfPreallocation(discovered, index)
+                || IsRedundant(discovered, point, requiredCall)
+            )
             {
                 report.Add($"skipped  {point}");
             }

@@ -82,6 +82,7 @@ public sealed class EtcdRecoveryTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Rolled_back_data_directory_is_rejected()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -131,6 +132,7 @@ public sealed class EtcdRecoveryTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Recovery_needs_consent_to_the_loss_and_names_the_users_that_return()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
@@ -147,6 +149,7 @@ public sealed class EtcdRecoveryTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Recovery_from_a_snapshot_without_users_requires_a_new_admin()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

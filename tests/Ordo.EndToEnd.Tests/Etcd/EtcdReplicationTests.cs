@@ -16,7 +16,6 @@ public sealed class EtcdReplicationTests
     };
 
     [Fact]
-    [Part(TestPart.Variants)]
     [Kind(TestKind.Exclusive)]
     public async Task IDs_and_reads_stay_consistent_while_members_and_etcd_servers_are_killed()
     {
@@ -102,6 +101,7 @@ public sealed class EtcdReplicationTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Retries_return_the_same_IDs_after_member_and_etcd_crashes()
     {
         await using var etcd = await EtcdTestCluster.StartAsync(3);
@@ -139,7 +139,6 @@ public sealed class EtcdReplicationTests
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task Log_is_trimmed_after_snapshots_and_a_restarted_member_catches_up()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

@@ -81,6 +81,7 @@ public sealed class EtcdTerminationTests
     [Theory]
     [InlineData("ordo/log/", TerminatedExitCode, "Its log has been deleted")]
     [InlineData("ordo/", 1, "etcd has no record")]
+    [Tier(TestTier.Integration)]
     public async Task Deleting_the_keys_does_not_revive_a_member(string prefix, int exitCode, string message)
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

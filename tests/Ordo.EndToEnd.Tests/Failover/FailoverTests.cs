@@ -11,13 +11,17 @@ public sealed class FailoverTests
     private const int ClientLibraryCallerCount = 48;
 
     [Fact]
-    [Part(TestPart.Variants)]
     public async Task IDs_stay_consecutive_across_leader_kills_and_a_full_cluster_crash()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
         using var load = new IdLoad(IdLoad.CreateHttpCallers(HttpCallerCount, cluster.MemberClients, SequenceName));
 
-        await KillLeadersAsync(cluster, load, killCount: 20, idCount: 100_000);
+        await KillLeadersAsync(
+            cluster,
+            load,
+            killCount: TestRun.ChooseCount(2, 20),
+            idCount: TestRun.ChooseCount(3000, 100_000)
+        );
 
         await load.StopAndCheckAsync();
         Assert.Equal(load.IdCount + 1, await CrashRestartAllAndGetNextIdAsync(cluster));
@@ -25,6 +29,7 @@ public sealed class FailoverTests
 
     [Fact]
     [Tier(TestTier.Default)]
+    [Part(TestPart.Variants)]
     public async Task Client_library_calls_do_not_fail_when_leaders_are_killed()
     {
         var killCount = TestRun.ChooseCount(usual: 1, exhaustive: 20);

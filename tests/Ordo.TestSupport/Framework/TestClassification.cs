@@ -14,7 +14,7 @@ internal sealed record TestClassification(TestTier Tier, TestPart Part, TestKind
 
     public static TestClassification Of(IXunitTestMethod test) => Of(test.TestClass.Class, test.Method);
 
-    private static TestClassification Of(Type testClass, MethodInfo? method)
+    public static TestClassification Of(Type testClass, MethodInfo? method)
     {
         var tier = FindNearest<TierAttribute>();
         return new TestClassification(

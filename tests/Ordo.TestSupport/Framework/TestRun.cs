@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace Ordo.TestSupport;
 
 /// <summary>The settings of this test run, which come from environment variables.</summary>
@@ -36,6 +38,12 @@ public static class TestRun
 
     /// <summary>Chooses the size of a test, such as its number of rounds. Only <c>--all</c> is exhaustive.</summary>
     public static int ChooseCount(int usual, int exhaustive) => Tier == TestTier.All ? exhaustive : usual;
+
+    /// <summary>Returns whether CI runs a test in a class, which may have inherited that test.</summary>
+    public static bool RunsInCi(Type testClass, MethodInfo test) =>
+        !testClass.IsAbstract
+        && test.GetCustomAttribute<FactAttribute>() is { Skip: null, Explicit: false }
+        && TestClassification.Of(testClass, test).Tier <= TestTier.Integration;
 
     internal static bool Includes(TestClassification test) => test.Tier <= Tier && (Part is null || test.Part == Part);
 }

@@ -11,8 +11,9 @@ public class TierAttribute(TestTier tier) : Attribute
 }
 
 /// <summary>Puts a test into a part of <see cref="TestTier.All"/>.</summary>
+/// <param name="tier">A lower tier that runs the test too, usually in a short form.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
-public sealed class PartAttribute(TestPart part) : TierAttribute(TestTier.All)
+public sealed class PartAttribute(TestPart part, TestTier tier = TestTier.All) : TierAttribute(tier)
 {
     public TestPart Part => part;
 }

@@ -55,7 +55,7 @@ internal static class Sandbox
 
         if (missing.Count > 0)
         {
-            return $"{string.Join(", ", missing)} (run eng/install-test-deps --all)";
+            return $"{string.Join(", ", missing)} (run eng/install-test-deps)";
         }
 
         var probe = TestChildProcess.Run(".", "unshare", [.. UnshareOptions, "strace", "--trace=none", "true"]);

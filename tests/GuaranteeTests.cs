@@ -1,0 +1,27 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.Tests;
+
+/// <summary>
+/// This file is compiled into every test project, so that each checks the attributes of its own tests.
+/// </summary>
+[Tier(TestTier.Default)]
+[Kind(TestKind.Deterministic)]
+public sealed class GuaranteeTests
+{
+    [Fact]
+    public void Every_test_that_a_guarantee_cites_runs_in_CI()
+    {
+        var project = typeof(GuaranteeTests).Assembly;
+        var page = File.ReadAllText(Repository.GetFullPath("docs/reference/guarantees.md"));
+        var link = $@"\[`(?<test>\w+)`\]\(\.\./\.\./tests/{project.GetName().Name}/";
+        var cited = Regex.Matches(page, link, RegexOptions.ExplicitCapture, TimeSpan.FromMinutes(1));
+        var inCi =
+            from type in project.GetExportedTypes()
+            from method in type.GetMethods()
+            where TestRun.RunsInCi(type, method)
+            select method.Name;
+
+        Assert.Empty(cited.Select(match => match.Groups["test"].Value).Except(inCi));
+    }
+}
