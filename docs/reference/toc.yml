@@ -8,8 +8,6 @@
   href: cli.md
 - name: Lock commands
   href: lock-commands.md
-- name: Tree commands
-  href: tree-commands.md
 - name: Tree limits
   href: tree-limits.md
 - name: HTTP API

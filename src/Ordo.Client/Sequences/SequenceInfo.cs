@@ -46,8 +46,9 @@ public sealed record SequenceInfo
     public bool Suspended { get; init; }
 
     /// <summary>
-    /// Whether <see cref="ResumeOptions.All"/> cannot resume this sequence as an omitted one, because
-    /// it was already suspended in the backup.
+    /// Whether you must list this sequence to resume it, even with <see cref="ResumeOptions.All"/>. The backup was
+    /// taken while the sequence was still suspended after an earlier restore, so its counter may be older than the
+    /// backup.
     /// </summary>
     public bool MustBeNamed { get; init; }
 }

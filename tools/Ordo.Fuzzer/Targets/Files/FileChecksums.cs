@@ -4,7 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Fuzzer.Targets.Files;
 
-/// <summary>Repairs the checksums of mutated files. See <c>docs/internals/formats.md</c> for the offsets.</summary>
+/// <summary>Repairs the checksums of mutated files. The offsets are those of the headers in Ordo.Storage.</summary>
 internal static class FileChecksums
 {
     public static void RepairAtomicFile(Span<byte> file)
