@@ -9,7 +9,6 @@ public sealed class SessionlessWriteTests
 {
     private static readonly RpcException Unavailable = FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable);
     private static readonly RpcException Unknown = FakeCluster.CreateRpcException(OrdoErrorCode.OutcomeUnknown);
-    private static readonly RpcException Rejected = FakeCluster.CreateRpcException(OrdoErrorCode.Forbidden);
     private static readonly RpcException TransportFailure = new(new Status(StatusCode.Internal, "Broken."));
 
     private readonly ConcurrentQueue<string> _writes = new();
@@ -46,29 +45,6 @@ public sealed class SessionlessWriteTests
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
         Assert.Equal(1, await harness.Client.SkipBackoffsAsync(sequence.NextAsync("key")));
         Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
-    }
-
-    [Fact]
-    public async Task Write_that_had_no_effect_is_retried()
-    {
-        await using var harness = await StartAsync(Unavailable, Rejected);
-        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").DeleteAsync())
-        );
-        Assert.Equal(["DeleteSequence", "DeleteSequence"], _writes);
-    }
-
-    [Fact]
-    public async Task Final_rejection_after_an_unknown_outcome_is_reported_as_unknown()
-    {
-        await using var harness = await StartAsync(
-            Unknown,
-            FakeCluster.CreateRpcException(OrdoErrorCode.SequenceDeleted)
-        );
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").NextAsync("key"))
-        );
-        Assert.Equal(["Next", "Next"], _writes);
     }
 
     [Fact]

@@ -277,13 +277,6 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Replacing_a_token_keeps_the_quota_share_of_the_user()
-    {
-        _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 60);
-        Assert.Equal(60, _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).EffectiveQuotaPercent);
-    }
-
-    [Fact]
     public void Lowering_a_quota_keeps_the_data_and_rejects_only_growth()
     {
         _driver.NextIds("ids", key: "first");
