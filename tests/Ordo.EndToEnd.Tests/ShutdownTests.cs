@@ -8,6 +8,7 @@ public sealed class ShutdownTests
 {
     [Theory]
     [InlineData()]
+    [InlineData("--processes")]
     [InlineData("--processes", "--restart")]
     public async Task Shutdown_frees_the_ports(params string[] options)
     {
@@ -21,9 +22,6 @@ public sealed class ShutdownTests
             line.Contains("\"ended\"", StringComparison.Ordinal)
         );
     }
-
-    [Fact]
-    public Task Shutdown_without_automatic_restarts_frees_the_ports() => Shutdown_frees_the_ports("--processes");
 
     [Fact]
     [Tier(TestTier.Integration)]

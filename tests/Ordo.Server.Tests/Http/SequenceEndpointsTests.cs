@@ -68,14 +68,6 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData("not json")]
     [InlineData("""{"s\u0074art":1,"start":1}""")]
     [InlineData("\"\\uD800\"")]
-    public async Task Rejects_a_malformed_create_body(string body, string detail = InvalidBodyMessage)
-    {
-        var response = await _api.PutAsync("/v1/sequences/shapes", body);
-        LockRequests.AssertError(400, "invalid", response);
-        Assert.Contains(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("""{"start":-1}""", "Invalid start '-1'. Use a whole number without a sign, below 2^63.")]
     [InlineData(
         """{"start":9223372036854775808}""",
@@ -85,7 +77,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData("""{"step":1000000001}""", "A step must be 1 to 1000000000.")]
     [InlineData("""{"keyRetention":"999ms"}""", "1 second to 30 days")]
     [InlineData("""{"keyRetention":"2592000001ms"}""", "1 second to 30 days")]
-    public async Task Rejects_out_of_range_settings(string body, string detail)
+    public async Task Rejects_an_invalid_create_body(string body, string detail = InvalidBodyMessage)
     {
         var response = await _api.PutAsync("/v1/sequences/numbers", body);
         LockRequests.AssertError(400, "invalid", response);
