@@ -12,14 +12,10 @@ internal static class SystemsProcess
         TestChildProcess.RunAsync(workingDirectory, Repository.SystemsExecutablePath, arguments);
 
     /// <summary>Starts a shell command that contains <c>./ordo systems</c>, such as a line of a README.</summary>
-    public static TestChildProcess StartShellCommand(
-        string workingDirectory,
-        string line,
-        IReadOnlyDictionary<string, string>? environment = null
-    )
+    public static TestChildProcess StartShellCommand(string workingDirectory, string line)
     {
         var command = line.Replace("./ordo systems", Repository.SystemsExecutablePath, StringComparison.Ordinal);
-        return TestChildProcess.Start(workingDirectory, "/bin/sh", ["-c", command], environment);
+        return TestChildProcess.Start(workingDirectory, "/bin/sh", ["-c", command]);
     }
 
     /// <summary>Asserts that a demo passes its checks, and leaves no server and no file behind.</summary>

@@ -85,9 +85,6 @@ internal sealed class FakeMember : IAsyncDisposable
 
     public List<int> RequestCountsPerReceivedFrame { get; } = [];
 
-    /// <summary>Whether the reply to GetCluster lists the other members.</summary>
-    public bool AdvertisesPeers { get; set; } = true;
-
     /// <summary>The address of this member in replies to GetCluster, or null for its real address.</summary>
     public string? AdvertisedAddress { get; set; }
 
@@ -228,17 +225,15 @@ internal sealed class FakeMember : IAsyncDisposable
             Backend = new Backend { Name = "raft", Healthy = _cluster.LeaderId != 0 },
             Members =
             {
-                _cluster
-                    .Members.Where(member => AdvertisesPeers || member == this)
-                    .Select(member => new Member
-                    {
-                        Id = (uint)member._memberId,
-                        Role = member._memberId == _cluster.LeaderId ? Role.Leader : Role.Follower,
-                        Term = member._memberId == _cluster.StaleMemberId ? 6 : 7,
-                        Voter = !member.IsLearner,
-                        Learner = member.IsLearner,
-                        Address = member.AdvertisedAddress ?? member.Address,
-                    }),
+                _cluster.Members.Select(member => new Member
+                {
+                    Id = (uint)member._memberId,
+                    Role = member._memberId == _cluster.LeaderId ? Role.Leader : Role.Follower,
+                    Term = member._memberId == _cluster.StaleMemberId ? 6 : 7,
+                    Voter = !member.IsLearner,
+                    Learner = member.IsLearner,
+                    Address = member.AdvertisedAddress ?? member.Address,
+                }),
             },
         };
         if (_cluster.IsInitialized)

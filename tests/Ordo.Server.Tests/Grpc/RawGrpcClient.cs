@@ -23,17 +23,6 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
 
     private readonly HttpClient _http = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
 
-    /// <summary>Calls a method, asserts that it succeeds, and returns its only response.</summary>
-    public async Task<T> CallUnaryAsync<T>(string path, IMessage request)
-        where T : IMessage<T>, new()
-    {
-        var result = await CallAsync(path, request);
-        Assert.Equal((0, ""), (result.StatusCode, result.StatusDetail));
-        var reply = new T();
-        reply.MergeFrom(Assert.Single(result.ResponseMessages));
-        return reply;
-    }
-
     /// <summary>Calls a unary or streaming method, and sends all request messages at once.</summary>
     public async Task<GrpcCallResult> CallAsync(string path, params IMessage[] messages)
     {

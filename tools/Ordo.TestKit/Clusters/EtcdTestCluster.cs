@@ -48,8 +48,6 @@ public sealed class EtcdTestCluster : IAsyncDisposable
 
     public IReadOnlyList<EtcdServer> Servers => _servers;
 
-    public IReadOnlyList<int> ProcessIds => [.. _serverProcesses.Values.Select(process => process.ProcessId)];
-
     public IReadOnlyList<string> ClientEndpoints =>
         [.. _servers.Select(server => _usesTls ? server.ClientUrl : server.ClientAddress)];
 

@@ -40,11 +40,11 @@ internal static class FileChecksums
     }
 
     /// <summary>Repairs a checksum that follows the bytes that it covers.</summary>
-    public static void RepairTrailer(Span<byte> bytes, uint seed = 0)
+    public static void RepairTrailer(Span<byte> bytes)
     {
         if (bytes.Length >= sizeof(uint))
         {
-            FuzzInput.RepairChecksum(bytes[^sizeof(uint)..], Crc32C.Compute(bytes[..^sizeof(uint)], seed));
+            FuzzInput.RepairChecksum(bytes[^sizeof(uint)..], Crc32C.Compute(bytes[..^sizeof(uint)]));
         }
     }
 
