@@ -29,7 +29,7 @@ public sealed class AbsentLearnerTests
     {
         Send(new HandshakeReceivedInput(_follower with { MaxFeatureLevel = CounterModule.RequiredFeatureLevel }));
 
-        Execute(new IncrementCounterCommand());
+        _cluster.Execute(_cluster.LeaderId, new IncrementCounterCommand());
 
         Assert.Equal(CounterModule.RequiredFeatureLevel, Leader.State.ClusterFeatureLevel);
     }
@@ -69,7 +69,7 @@ public sealed class AbsentLearnerTests
     public void Log_is_released_before_the_disk_is_full(long freeBytes, bool needsSnapshot)
     {
         Send(new HostStatusInput(new HostStatus(freeBytes, BackupConfirmedAt: 0, CertificateExpiresAt: 0)));
-        Execute(new NextIdsCommand("orders"));
+        _cluster.Execute(_cluster.LeaderId, new NextIdsCommand("orders"));
         Send(new SnapshotDueInput(IsImmediate: true));
         _cluster.RunFor(1500);
 
@@ -80,10 +80,4 @@ public sealed class AbsentLearnerTests
     }
 
     private void Send(MemberInput input) => _cluster.EnqueueInput(_cluster.LeaderId, input);
-
-    private void Execute(Command command)
-    {
-        var callback = _cluster.SubmitCommand(_cluster.LeaderId, command);
-        _cluster.RunUntil(() => callback.Result is not null);
-    }
 }

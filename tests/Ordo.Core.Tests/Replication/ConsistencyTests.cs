@@ -43,13 +43,13 @@ public sealed class ConsistencyTests
     public void Acknowledged_command_survives_a_power_loss_of_all_members_and_the_loss_of_the_leader()
     {
         _cluster.MemberIdsWithStalledDisk.Add(_firstFollowers[0]);
-        Assert.Equal(1, Execute(_firstLeader, NextId).Ids.FirstId);
+        Assert.Equal(1, _cluster.Execute(_firstLeader, NextId).Ids.FirstId);
 
         Array.ForEach(Members, _cluster.KillMemberWithPowerLoss);
         _cluster.MemberIdsWithStalledDisk.Clear();
         Array.ForEach(_firstFollowers, _cluster.StartMember);
 
-        Assert.Equal(2, Execute(_firstFollowers[0], NextId).Ids.FirstId);
+        Assert.Equal(2, _cluster.Execute(_firstFollowers[0], NextId).Ids.FirstId);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class ConsistencyTests
     [InlineData("hanging disk")]
     public void Request_during_a_fault_of_the_leader_gets_the_next_ID(string fault)
     {
-        Assert.Equal(1, Execute(_firstLeader, NextId).Ids.FirstId);
+        Assert.Equal(1, _cluster.Execute(_firstLeader, NextId).Ids.FirstId);
         Action inject = fault switch
         {
             "partition" => () => _cluster.IsolatedMemberIds.Add(_firstLeader),
@@ -90,7 +90,7 @@ public sealed class ConsistencyTests
 
         inject();
 
-        Assert.Equal([2, 3], _firstFollowers.Select(member => Execute(member, NextId).Ids.FirstId));
+        Assert.Equal([2, 3], _firstFollowers.Select(member => _cluster.Execute(member, NextId).Ids.FirstId));
     }
 
     [Fact]
@@ -106,13 +106,13 @@ public sealed class ConsistencyTests
         _cluster.RunFor(LongerThanAnElectionMs);
 
         Assert.Equal(FailureKind.Unavailable, write.Failure!.Value.Kind);
-        Assert.Equal(1, Execute(member, NextId).Ids.FirstId);
+        Assert.Equal(1, _cluster.Execute(member, NextId).Ids.FirstId);
     }
 
     [Fact]
     public void One_conditional_tree_write_wins_and_every_later_write_sees_it()
     {
-        Execute(_firstLeader, new UpdateTreeCommand([new CreateNode("/a", null)], AclIdentity.Anyone));
+        _cluster.Execute(_firstLeader, new UpdateTreeCommand([new CreateNode("/a", null)], AclIdentity.Anyone));
 
         var writes = Array.ConvertAll(Members, member => _cluster.SubmitCommand(member, Update(version: 0)));
         _cluster.RunUntil(() => writes.All(write => write.Result is not null));
@@ -121,15 +121,10 @@ public sealed class ConsistencyTests
             [CommandStatus.Ok, CommandStatus.NodeVersionMismatch, CommandStatus.NodeVersionMismatch],
             writes.Select(write => write.Result!.Value.Status).Order()
         );
-        Assert.All(Members, member => Assert.Equal(CommandStatus.Ok, Execute(member, Update(member.Value)).Status));
+        Assert.All(Members, member =>
+            Assert.Equal(CommandStatus.Ok, _cluster.Execute(member, Update(member.Value)).Status)
+        );
 
         static UpdateTreeCommand Update(int version) => new([new SetNodeData("/a", null, version)], AclIdentity.Anyone);
-    }
-
-    private CommandResult Execute(MemberId member, Command command)
-    {
-        var callback = _cluster.SubmitCommand(member, command);
-        _cluster.RunUntil(() => callback.Result is not null);
-        return callback.Result!.Value;
     }
 }

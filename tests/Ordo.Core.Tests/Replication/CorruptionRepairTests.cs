@@ -57,8 +57,7 @@ public sealed class CorruptionRepairTests
     {
         for (; count > 0; count--)
         {
-            var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand("orders"));
-            _cluster.RunUntil(() => callback.Result is not null);
+            _cluster.Execute(_cluster.LeaderId, new NextIdsCommand("orders"));
         }
 
         _cluster.RunFor(1100); // Let all members apply the commands and report their status.

@@ -143,9 +143,7 @@ public sealed class LeaseExpirerTests
     private CommandResult Apply(Command command)
     {
         _sentAtMs = NowMs;
-        var callback = _cluster.SubmitCommand(_cluster.LeaderId, command);
-        _cluster.RunUntil(() => callback.Result is not null);
-        return callback.Result!.Value;
+        return _cluster.Execute(_cluster.LeaderId, command);
     }
 
     private void AssertExpiresOneTtlAfter(long startMs, int toleranceMs = ToleranceMs)

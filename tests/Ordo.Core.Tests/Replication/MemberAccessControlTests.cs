@@ -43,18 +43,10 @@ public sealed class MemberAccessControlTests
 
         foreach (var principal in new[] { revoked, Principal.Anonymous })
         {
-            var callback = new ResultRecordingCallback();
-            _cluster.EnqueueInput(
-                _cluster.LeaderId,
-                new MembershipChangeInput(
-                    callback,
-                    new MembershipChange.RemoveMember(_cluster.FirstFollowerId.Value),
-                    principal
-                )
-            );
-            _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
-            Assert.Equal(FailureKind.Rejected, callback.Failure?.Kind);
-            Assert.Contains("admin permission", callback.Failure?.Reason, StringComparison.Ordinal);
+            var removal = new MembershipChange.RemoveMember(_cluster.FirstFollowerId.Value);
+            var failure = _cluster.ChangeMembership(removal, principal);
+            Assert.Equal(FailureKind.Rejected, failure?.Kind);
+            Assert.Contains("admin permission", failure?.Reason, StringComparison.Ordinal);
         }
     }
 
@@ -82,13 +74,11 @@ public sealed class MemberAccessControlTests
             .Range(0, 17_000)
             .Select(_ => _cluster.SubmitCommand(_cluster.LeaderId, command, principal: heavyUser))
             .ToList();
-        var other = _cluster.SubmitCommand(_cluster.LeaderId, command, principal: lightUser);
-        _cluster.RunUntil(() => other.Result is not null || other.Failure is not null);
+        var other = _cluster.TryExecute(_cluster.LeaderId, command, principal: lightUser);
 
         Assert.NotNull(flood[^1].Failure);
         Assert.NotNull(other.Result);
-        var later = _cluster.SubmitCommand(_cluster.LeaderId, command, principal: heavyUser);
-        _cluster.RunUntil(() => later.Result is not null);
+        _cluster.Execute(_cluster.LeaderId, command, principal: heavyUser);
     }
 
     [Fact]
@@ -103,8 +93,7 @@ public sealed class MemberAccessControlTests
             .ToList();
         _cluster.RunFor(1);
 
-        var other = _cluster.SubmitCommand(_cluster.FirstFollowerId, new NextIdsCommand("ids"), principal: lightUser);
-        _cluster.RunUntil(() => other.Result is not null);
+        _cluster.Execute(_cluster.FirstFollowerId, new NextIdsCommand("ids"), principal: lightUser);
 
         Assert.InRange(flood.Count(callback => callback.Result is not null), 0, 60);
         _cluster.RunUntil(() => flood.TrueForAll(callback => callback.Result is not null));
@@ -121,10 +110,9 @@ public sealed class MemberAccessControlTests
         }
 
         _cluster.RunUntil(() => leases.Count == 5000);
-        var grant = _cluster.SubmitCommand(_cluster.LeaderId, new CreateLeaseCommand(1000), principal: lightUser);
-        _cluster.RunUntil(() => grant.Result is not null);
+        var grant = _cluster.Execute(_cluster.LeaderId, new CreateLeaseCommand(1000), principal: lightUser);
 
-        _cluster.RunUntil(() => leases.Find(grant.Result!.Value.GetPayload<GrantedLease>().LeaseId) is null);
+        _cluster.RunUntil(() => leases.Find(grant.GetPayload<GrantedLease>().LeaseId) is null);
 
         Assert.InRange(leases.Count, 2000, 5000);
     }
@@ -155,10 +143,6 @@ public sealed class MemberAccessControlTests
         return _cluster[_cluster.LeaderId].State.AccessControl.Users.Single(user => user.Name == name).TokenPrincipal;
     }
 
-    private void SubmitAndAssertOk(Command command)
-    {
-        var callback = _cluster.SubmitCommand(_cluster.LeaderId, command);
-        _cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
-        Assert.Equal(CommandStatus.Ok, callback.Result?.Status);
-    }
+    private void SubmitAndAssertOk(Command command) =>
+        Assert.Equal(CommandStatus.Ok, _cluster.TryExecute(_cluster.LeaderId, command).Result?.Status);
 }

@@ -24,7 +24,7 @@ public sealed class MemberDiskSpaceTests
     {
         _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         (_leader, _follower) = (_cluster.LeaderId, _cluster.FirstFollowerId);
-        Assert.NotNull(Run(_leader, Publish).Result);
+        Assert.NotNull(_cluster.TryExecute(_leader, Publish).Result);
     }
 
     [Fact]
@@ -35,14 +35,14 @@ public sealed class MemberDiskSpaceTests
 
         Assert.All(MemberIds, id =>
         {
-            var failure = Assert.NotNull(Run(id, Publish).Failure);
+            var failure = Assert.NotNull(_cluster.TryExecute(id, Publish).Failure);
             Assert.Equal((FailureKind.Rejected, true), (failure.Kind, failure.IsDiskSpaceLow));
             Assert.StartsWith($"Member {_follower.Value} is low", failure.Reason, StringComparison.Ordinal);
         });
         Assert.Equal(position, _cluster[_leader].State.Position);
 
         Measure(_follower, AmpleBytes);
-        Assert.All(MemberIds, id => Assert.NotNull(Run(id, Publish).Result));
+        Assert.All(MemberIds, id => Assert.NotNull(_cluster.TryExecute(id, Publish).Result));
     }
 
     [Fact]
@@ -57,21 +57,27 @@ public sealed class MemberDiskSpaceTests
             new DeleteTopicCommand(Publish.TopicName),
         ];
 
-        Assert.All(commands, command => Assert.Equal(CommandStatus.Ok, Run(_leader, command).Result?.Status));
-        Assert.True(Run(_leader, UpdateTree(new CreateNode("/large", new byte[1025]))).Failure?.IsDiskSpaceLow);
-        Assert.True(Run(_leader, UpdateTree(new SetNodeData("/lock", new byte[1025]))).Failure?.IsDiskSpaceLow);
+        Assert.All(commands, command =>
+            Assert.Equal(CommandStatus.Ok, _cluster.TryExecute(_leader, command).Result?.Status)
+        );
+        Assert.True(
+            _cluster.TryExecute(_leader, UpdateTree(new CreateNode("/large", new byte[1025]))).Failure?.IsDiskSpaceLow
+        );
+        Assert.True(
+            _cluster.TryExecute(_leader, UpdateTree(new SetNodeData("/lock", new byte[1025]))).Failure?.IsDiskSpaceLow
+        );
         var small = new SetNodeData("/lock", new byte[600]);
-        Assert.True(Run(_leader, UpdateTree(small, small)).Failure?.IsDiskSpaceLow);
+        Assert.True(_cluster.TryExecute(_leader, UpdateTree(small, small)).Failure?.IsDiskSpaceLow);
     }
 
     [Fact]
     public void Retry_of_a_published_message_gets_its_result()
     {
         var keyed = Publish with { IdempotencyKey = "key" };
-        Run(_leader, keyed);
+        _cluster.TryExecute(_leader, keyed);
         Measure(_leader, LowBytes);
 
-        Assert.True(Run(_follower, keyed).Result?.IsReplayed);
+        Assert.True(_cluster.TryExecute(_follower, keyed).Result?.IsReplayed);
     }
 
     [Fact]
@@ -80,7 +86,7 @@ public sealed class MemberDiskSpaceTests
         _cluster.ShouldInterceptMessage = message => message is MemberStatus;
         Measure(_follower, LowBytes);
 
-        Assert.NotNull(Run(_leader, Publish).Result);
+        Assert.NotNull(_cluster.TryExecute(_leader, Publish).Result);
 
         _cluster.RunUntil(() => _cluster[_follower].State.Hash == _cluster[_leader].State.Hash);
     }
@@ -91,7 +97,7 @@ public sealed class MemberDiskSpaceTests
         Measure(LearnerId, LowBytes);
 
         Assert.True(_cluster[LearnerId].IsDiskSpaceLow);
-        Assert.All(MemberIds, id => Assert.NotNull(Run(id, Publish).Result));
+        Assert.All(MemberIds, id => Assert.NotNull(_cluster.TryExecute(id, Publish).Result));
     }
 
     [Fact]
@@ -114,7 +120,7 @@ public sealed class MemberDiskSpaceTests
 
         Measure(_follower, AmpleBytes);
 
-        Assert.NotNull(Run(_leader, Publish).Result);
+        Assert.NotNull(_cluster.TryExecute(_leader, Publish).Result);
     }
 
     [Fact]
@@ -123,8 +129,8 @@ public sealed class MemberDiskSpaceTests
         Measure(_leader, 5 * IntervalBytes);
         var large = Publish with { Messages = [new MessageContent(new byte[IntervalBytes / 2])] };
 
-        Assert.NotNull(Run(_leader, large).Result);
-        Assert.True(Run(_leader, large).Failure?.IsDiskSpaceLow);
+        Assert.NotNull(_cluster.TryExecute(_leader, large).Result);
+        Assert.True(_cluster.TryExecute(_leader, large).Failure?.IsDiskSpaceLow);
     }
 
     [Theory]
@@ -136,7 +142,7 @@ public sealed class MemberDiskSpaceTests
         Measure(_follower, freeBytes);
         var before = _cluster.TotalSnapshotsTaken;
 
-        Run(_leader, new DeleteTopicCommand(Publish.TopicName));
+        _cluster.TryExecute(_leader, new DeleteTopicCommand(Publish.TopicName));
         _cluster.RunFor(5000);
 
         Assert.Equal(before + count, _cluster.TotalSnapshotsTaken);
@@ -171,7 +177,7 @@ public sealed class MemberDiskSpaceTests
     {
         for (var number = 0; number < nodes; number++)
         {
-            Run(_leader, UpdateTree(new CreateNode($"/{number}", new byte[IntervalBytes])));
+            _cluster.TryExecute(_leader, UpdateTree(new CreateNode($"/{number}", new byte[IntervalBytes])));
         }
 
         _cluster.RunFor(100);
@@ -181,12 +187,12 @@ public sealed class MemberDiskSpaceTests
             !_cluster[_leader].ShouldDelayMessages && _cluster[_follower].AppliedIndex == _cluster[_leader].AppliedIndex
         )
         {
-            Run(_leader, message);
+            _cluster.TryExecute(_leader, message);
             _cluster.RunFor(100);
         }
 
         Assert.Equal(isDelayed, _cluster[_leader].ShouldDelayMessages);
-        Assert.Equal(isDelayed, Run(_follower, new NextIdsCommand("orders")).Result is not null);
+        Assert.Equal(isDelayed, _cluster.TryExecute(_follower, new NextIdsCommand("orders")).Result is not null);
 
         _cluster.MemberIdsWithStalledSnapshot.Clear();
         _cluster.RunUntil(() => !_cluster[_leader].ShouldDelayMessages, timeoutMs: 100);
@@ -200,12 +206,5 @@ public sealed class MemberDiskSpaceTests
     {
         _cluster.EnqueueInput(id, new HostStatusInput(new(freeBytes, BackupConfirmedAt: 0, CertificateExpiresAt: 0)));
         _cluster.RunFor(5);
-    }
-
-    private ResultRecordingCallback Run(MemberId id, Command command)
-    {
-        var callback = _cluster.SubmitCommand(id, command);
-        _cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
-        return callback;
     }
 }

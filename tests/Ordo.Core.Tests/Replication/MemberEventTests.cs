@@ -39,8 +39,7 @@ public sealed class MemberEventTests
         cluster.KillMemberWithPowerLoss(member);
         for (var i = 0; i < 200; i++)
         {
-            var published = cluster.SubmitCommand(cluster.LeaderId, Publish);
-            cluster.RunUntil(() => published.Result is not null);
+            cluster.Execute(cluster.LeaderId, Publish);
         }
 
         cluster.RunUntilSilentPeersTimeOut();

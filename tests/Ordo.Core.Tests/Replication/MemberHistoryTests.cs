@@ -29,10 +29,10 @@ public sealed class MemberHistoryTests
         MemberId[] damaged = [leader, cluster.FirstFollowerId];
         Array.ForEach(damaged[..damagedCount], cluster.DamageHistory);
 
-        Assert.NotNull(Run(cluster, leader, OldRequest).Failure);
+        Assert.NotNull(cluster.TryExecute(leader, OldRequest).Failure);
         RunUntilEqual(cluster);
 
-        Assert.All(MemberIds, id => Assert.True(Run(cluster, id, OldRequest).Result?.IsReplayed));
+        Assert.All(MemberIds, id => Assert.True(cluster.TryExecute(id, OldRequest).Result?.IsReplayed));
     }
 
     [Fact]
@@ -45,14 +45,14 @@ public sealed class MemberHistoryTests
         cluster.EnqueueInput(damaged, new HistoryDamagedInput("Damaged."));
         cluster.IsolatedMemberIds.Add(lagging);
         var request = new NextIdsCommand("orders", IdempotencyKey: "new");
-        Assert.NotNull(Run(cluster, leader, request).Result);
+        Assert.NotNull(cluster.TryExecute(leader, request).Result);
 
         cluster.KillMemberWithPowerLoss(leader);
         cluster.IsolatedMemberIds.Clear();
         var read = cluster.SubmitRead(damaged, local: true);
         cluster.RunUntil(() => cluster.LeaderId == lagging);
 
-        Assert.True(Run(cluster, lagging, request).Result?.IsReplayed);
+        Assert.True(cluster.TryExecute(lagging, request).Result?.IsReplayed);
         Assert.Equal(Member.HistoryDamagedFailure, read.Failure);
         Assert.True(cluster[damaged].IsAwaitingRepair);
     }
@@ -85,10 +85,7 @@ public sealed class MemberHistoryTests
         cluster.EnqueueInput(damaged, new HistoryDamagedInput("Damaged."));
         cluster.RunFor(1000);
         var promotion = new MembershipChange.PromoteLearner(learner.Value);
-        cluster.EnqueueInput(
-            leader,
-            new MembershipChangeInput(new ResultRecordingCallback(), promotion, Principal.System)
-        );
+        cluster.SubmitMembershipChange(leader, promotion);
         cluster.RunUntil(() => cluster[learner].Configuration.Voters.Contains(learner));
 
         cluster.EnqueueInput(leader, new TransferLeadershipInput(damaged));
@@ -96,7 +93,7 @@ public sealed class MemberHistoryTests
         cluster.KillMemberWithPowerLoss(leader);
         cluster.RunUntil(() => cluster.LeaderId == learner);
 
-        Assert.True(Run(cluster, learner, OldRequest).Result?.IsReplayed);
+        Assert.True(cluster.TryExecute(learner, OldRequest).Result?.IsReplayed);
         Assert.DoesNotContain(learner, cluster[damaged].Configuration.Voters);
     }
 
@@ -105,7 +102,7 @@ public sealed class MemberHistoryTests
     {
         var cluster = StartWithStoredKey();
         var follower = cluster.FirstFollowerId;
-        Run(cluster, follower, new NextIdsCommand("orders"));
+        cluster.TryExecute(follower, new NextIdsCommand("orders"));
         var index = cluster[follower].AppliedIndex;
 
         cluster.EnqueueInput(follower, new HistoryDamagedInput("Damaged."));
@@ -124,9 +121,9 @@ public sealed class MemberHistoryTests
         cluster.RunUntil(() => cluster[voter].HistoryDamage is not null);
 
         Assert.Contains("damaged", cluster[voter].GetInfo().Problem, StringComparison.Ordinal);
-        Assert.NotNull(Run(cluster, voter, new NextIdsCommand("orders")).Result);
+        Assert.NotNull(cluster.TryExecute(voter, new NextIdsCommand("orders")).Result);
         cluster.GetSnapshotReplyDelay = _ => 60_000;
-        Assert.NotNull(Run(cluster, voter, OldRequest).Failure);
+        Assert.NotNull(cluster.TryExecute(voter, OldRequest).Failure);
         Assert.True(cluster[voter].IsAwaitingRepair);
     }
 
@@ -137,10 +134,10 @@ public sealed class MemberHistoryTests
         var voter = cluster.LeaderId;
         cluster.DamageHistory(voter);
 
-        Assert.NotNull(Run(cluster, voter, OldRequest).Failure);
+        Assert.NotNull(cluster.TryExecute(voter, OldRequest).Failure);
         RunUntilEqual(cluster);
 
-        Assert.True(Run(cluster, voter, OldRequest).Result?.IsReplayed);
+        Assert.True(cluster.TryExecute(voter, OldRequest).Result?.IsReplayed);
     }
 
     [Fact]
@@ -185,13 +182,13 @@ public sealed class MemberHistoryTests
 
         for (var key = 0; key < 400; key++)
         {
-            Assert.NotNull(Run(cluster, other, new NextIdsCommand("orders", IdempotencyKey: $"{key}")).Result);
+            Assert.NotNull(cluster.TryExecute(other, new NextIdsCommand("orders", IdempotencyKey: $"{key}")).Result);
         }
 
         cluster.RunUntil(() => !cluster.LeaderId.IsNone && cluster.LeaderId != full);
         var history = cluster[full].State.History;
         Assert.InRange(history.TailBytes + history.FrozenTails.Sum(tail => tail.Items.SizeBytes), 1, 3 * TailBytes);
-        Assert.Equal(Member.DiskFullMessage, Run(cluster, full, OldRequest).Failure?.Reason);
+        Assert.Equal(Member.DiskFullMessage, cluster.TryExecute(full, OldRequest).Failure?.Reason);
 
         disk.CapacityBytes = long.MaxValue;
         RunUntilEqual(cluster);
@@ -203,7 +200,7 @@ public sealed class MemberHistoryTests
         var cluster = StartWithStoredKey();
         var snapshots = cluster.TotalSnapshotsTaken;
 
-        Run(cluster, cluster.LeaderId, new ExpireSequenceKeysCommand("orders"));
+        cluster.TryExecute(cluster.LeaderId, new ExpireSequenceKeysCommand("orders"));
 
         cluster.RunUntil(() => cluster.TotalSnapshotsTaken == snapshots + MemberIds.Length, timeoutMs: 31_000);
     }
@@ -231,7 +228,7 @@ public sealed class MemberHistoryTests
         AssertTurnsAreApart();
         Assert.NotEmpty(cluster.StoredSnapshotReplies);
 
-        void AddKey() => Run(cluster, leader, new NextIdsCommand("orders", IdempotencyKey: $"{keyCount++}"));
+        void AddKey() => cluster.TryExecute(leader, new NextIdsCommand("orders", IdempotencyKey: $"{keyCount++}"));
 
         void AssertTurnsAreApart()
         {
@@ -254,18 +251,11 @@ public sealed class MemberHistoryTests
     private static ThreeMemberCluster StartWithStoredKey(int voterCount = 3)
     {
         var cluster = new ThreeMemberCluster(TailBytes, voterCount);
-        Run(cluster, MemberIds[0], OldRequest);
+        cluster.TryExecute(MemberIds[0], OldRequest);
         RunUntilEqual(cluster);
         Array.ForEach(MemberIds, id => cluster.EnqueueInput(id, new SnapshotDueInput()));
         cluster.RunUntil(() => MemberIds.All(id => cluster[id].State.History is { TailBytes: 0, FrozenTails: [] }));
         return cluster;
-    }
-
-    private static ResultRecordingCallback Run(ThreeMemberCluster cluster, MemberId id, Command command)
-    {
-        var callback = cluster.SubmitCommand(id, command);
-        cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
-        return callback;
     }
 
     private static void RunUntilEqual(ThreeMemberCluster cluster) =>

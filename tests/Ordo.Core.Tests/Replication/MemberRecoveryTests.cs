@@ -79,8 +79,7 @@ public sealed class MemberRecoveryTests
     {
         var cluster = StartAndIssueOneId();
         var follower = cluster.FirstFollowerId;
-        var callback = cluster.SubmitCommand(follower, NextId);
-        cluster.RunUntil(() => callback.Result is not null);
+        cluster.Execute(follower, NextId);
 
         cluster.EnqueueInput(follower, new DrainInput());
         cluster.RunUntil(() => cluster[follower].ShutdownProgress == ShutdownProgress.Drained);
@@ -113,8 +112,7 @@ public sealed class MemberRecoveryTests
     private static ThreeMemberCluster StartAndIssueOneId(int voterCount = 3)
     {
         var cluster = new ThreeMemberCluster(voterCount: voterCount);
-        var callback = cluster.SubmitCommand(new MemberId(1), NextId);
-        cluster.RunUntil(() => callback.Result is not null);
+        cluster.Execute(new MemberId(1), NextId);
         return cluster;
     }
 

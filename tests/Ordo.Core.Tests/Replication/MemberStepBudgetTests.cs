@@ -42,8 +42,7 @@ public sealed class MemberStepBudgetTests
             .ToList();
         _cluster.RunUntil(() => flood[0].Result is not null);
 
-        var renewal = _cluster.SubmitCommand(_cluster.FirstFollowerId, new RenewLeasesCommand([1]));
-        _cluster.RunUntil(() => renewal.Result is not null);
+        _cluster.Execute(_cluster.FirstFollowerId, new RenewLeasesCommand([1]));
 
         Assert.InRange(flood.Count(callback => callback.Result is not null), 1, 9);
     }

@@ -71,8 +71,7 @@ public sealed class MemberTests
     public void Shutdown_does_not_wait_for_a_failed_final_snapshot()
     {
         var cluster = StartClusterWithLeader();
-        var callback = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => callback.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
         var member = cluster[cluster.LeaderId];
         var time = new StepTime(new Instant(cluster.NowMicroseconds), ThreeMemberCluster.StartUnixMs);
         member.Step(time, [new SaveFinalSnapshotInput()]);
@@ -95,12 +94,10 @@ public sealed class MemberTests
         Assert.Equal(FailureKind.OutcomeUnknown, callback.Failure!.Value.Kind);
         cluster.RunUntil(() => !cluster.LeaderId.IsNone);
         cluster.IsolatedMemberIds.Clear();
-        var next = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => next.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
         cluster.RunFor(1500);
-        var last = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => last.Result is not null);
-        Assert.Equal(3, last.Result!.Value.Ids.FirstId);
+        var last = cluster.Execute(cluster.LeaderId, NextIdCommand);
+        Assert.Equal(3, last.Ids.FirstId);
     }
 
     [Fact]
@@ -118,9 +115,8 @@ public sealed class MemberTests
         cluster.EnqueueInput(new MemberId(3), new PeerDisconnectedInput(oldLeader));
         cluster.RunUntil(() => callback.Result is not null);
         Assert.Equal(1, callback.Result!.Value.Ids.FirstId);
-        var second = cluster.SubmitCommand(follower, NextIdCommand);
-        cluster.RunUntil(() => second.Result is not null);
-        Assert.Equal(2, second.Result!.Value.Ids.FirstId);
+        var second = cluster.Execute(follower, NextIdCommand);
+        Assert.Equal(2, second.Ids.FirstId);
     }
 
     [Fact]
@@ -128,24 +124,21 @@ public sealed class MemberTests
     {
         var cluster = StartClusterWithLeader();
         var victim = cluster.LeaderId;
-        var before = cluster.SubmitCommand(victim, NextIdCommand);
-        cluster.RunUntil(() => before.Result is not null);
+        cluster.Execute(victim, NextIdCommand);
         var incarnation = cluster[victim].Incarnation;
         cluster.KillMemberWithPowerLoss(victim);
         cluster.RunUntil(() => !cluster.LeaderId.IsNone);
         cluster.StartMember(victim);
         Assert.True(cluster[victim].Incarnation > incarnation);
-        var after = cluster.SubmitCommand(victim, NextIdCommand);
-        cluster.RunUntil(() => after.Result is not null);
-        Assert.Equal(2, after.Result!.Value.Ids.FirstId);
+        var after = cluster.Execute(victim, NextIdCommand);
+        Assert.Equal(2, after.Ids.FirstId);
     }
 
     [Fact]
     public void Linearizable_read_sees_acknowledged_writes_and_fails_on_an_isolated_leader()
     {
         var cluster = StartClusterWithLeader();
-        var write = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => write.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
         var read = cluster.SubmitRead(cluster.FirstFollowerId, local: false);
         cluster.RunUntil(() => read.StatePositionAtRead is not null);
         Assert.Equal(1UL, read.StatePositionAtRead);
@@ -194,22 +187,19 @@ public sealed class MemberTests
         var laggingFollower = cluster.FirstFollowerId;
         cluster.IsolatedMemberIds.Add(laggingFollower);
         cluster.RunUntilSilentPeersTimeOut();
-        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
-        cluster.RunUntil(() => original.Result is not null);
+        var original = cluster.Execute(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         for (var i = 0; i < 300; i++)
         {
-            var filler = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-            cluster.RunUntil(() => filler.Result is not null);
+            cluster.Execute(cluster.LeaderId, NextIdCommand);
         }
 
         Assert.InRange(cluster[cluster.LeaderId].Raft.LastCompactedIndex.Value, 100, 400);
         cluster.IsolatedMemberIds.Clear();
         cluster.RunUntil(() => cluster[laggingFollower].State.Position == cluster[cluster.LeaderId].State.Position);
         Assert.Equal(cluster[cluster.LeaderId].State.Hash, cluster[laggingFollower].State.Hash);
-        var retry = cluster.SubmitCommand(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
-        cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal(original.Result!.Value.Ids.FirstId, retry.Result!.Value.Ids.FirstId);
-        Assert.True(retry.Result!.Value.IsReplayed);
+        var retry = cluster.Execute(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
+        Assert.Equal(original.Ids.FirstId, retry.Ids.FirstId);
+        Assert.True(retry.IsReplayed);
     }
 
     [Fact]
@@ -244,8 +234,7 @@ public sealed class MemberTests
         cluster.RunUntil(() => failed.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
         cluster.RunUntil(() => !cluster.LeaderId.IsNone && cluster.LeaderId != fullMember);
-        var succeeded = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => succeeded.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
     }
 
     [Fact]
@@ -259,8 +248,7 @@ public sealed class MemberTests
         );
         cluster.RunFor(100);
         Assert.Equal(before, cluster[cluster.LeaderId].Raft.LastIndex);
-        var succeeded = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => succeeded.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
     }
 
     [Fact]
@@ -290,9 +278,8 @@ public sealed class MemberTests
 
         // The last member has been upgraded, and sends a new handshake.
         EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[1]);
-        var incremented = cluster.SubmitCommand(member, new IncrementCounterCommand());
-        cluster.RunUntil(() => incremented.Result is not null);
-        Assert.Equal(1, incremented.Result!.Value.GetPayload<CounterValue>().Value);
+        var incremented = cluster.Execute(member, new IncrementCounterCommand());
+        Assert.Equal(1, incremented.GetPayload<CounterValue>().Value);
 
         void AssertUnavailable(string reason)
         {
@@ -315,7 +302,7 @@ public sealed class MemberTests
         EnqueueHandshakesWithFeatureLevel(cluster, leader, CounterModule.RequiredFeatureLevel, others[0]);
         cluster.KillMemberWithPowerLoss(others[1]);
         cluster.RunFor(3000);
-        Assert.Null(ChangeMembership(cluster, new MembershipChange.ReplaceMember(others[1].Value)));
+        Assert.Null(cluster.ChangeMembership(new MembershipChange.ReplaceMember(others[1].Value)));
 
         var increment = cluster.SubmitCommand(leader, new IncrementCounterCommand());
         cluster.RunUntil(() => increment.Failure is not null || increment.Result is not null);
@@ -337,7 +324,7 @@ public sealed class MemberTests
             MaxFeatureLevel: FeatureLevel.Initial
         );
 
-        var failure = ChangeMembership(cluster, new MembershipChange.AddMember(handshake, IsLearner: true));
+        var failure = cluster.ChangeMembership(new MembershipChange.AddMember(handshake, IsLearner: true));
 
         Assert.Equal(FailureKind.Rejected, failure?.Kind);
         Assert.Contains("older version", failure?.Reason, StringComparison.Ordinal);
@@ -376,8 +363,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         for (var message = 1; message <= 3; message++)
         {
-            var published = cluster.SubmitCommand(cluster.LeaderId, PublishNewsCommand);
-            cluster.RunUntil(() => published.Result is not null);
+            cluster.Execute(cluster.LeaderId, PublishNewsCommand);
             var startedAt = cluster.NowMicroseconds;
             cluster.RunUntil(() =>
                 GetOtherMemberIds(cluster.LeaderId)
@@ -394,8 +380,7 @@ public sealed class MemberTests
     public void One_clock_skewed_by_a_year_does_not_expire_idempotency_keys(int days)
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
-        cluster.RunUntil(() => original.Result is not null);
+        cluster.Execute(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         foreach (var skewedMember in new[] { cluster.FirstFollowerId, cluster.LeaderId })
         {
             cluster.KillMemberWithPowerLoss(skewedMember);
@@ -403,17 +388,12 @@ public sealed class MemberTests
             cluster.WallClockSkewByMember[skewedMember] = TimeSpan.FromDays(days);
             cluster.RunUntil(() => !cluster.LeaderId.IsNone);
             cluster.StartMember(skewedMember);
-            var callback = cluster.SubmitCommand(skewedMember, NextIdCommand);
-            cluster.RunUntil(() => callback.Result is not null);
+            cluster.Execute(skewedMember, NextIdCommand);
             cluster.RunFor(600); // Let the member receive the cluster time from the leader.
         }
 
-        var retry = cluster.SubmitCommand(
-            cluster.FirstFollowerId,
-            new NextIdsCommand("orders", IdempotencyKey: "order-1")
-        );
-        cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal((1, true), (retry.Result!.Value.Ids.FirstId, retry.Result!.Value.IsReplayed));
+        var retry = cluster.Execute(cluster.FirstFollowerId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        Assert.Equal((1, true), (retry.Ids.FirstId, retry.IsReplayed));
         Assert.InRange(
             cluster[cluster.LeaderId].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
             0,
@@ -432,8 +412,7 @@ public sealed class MemberTests
     public void Cluster_time_follows_a_quorum_of_clocks_after_a_full_restart()
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
-        cluster.RunUntil(() => original.Result is not null);
+        cluster.Execute(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         var before = cluster[cluster.LeaderId].State.ClusterTimeMs;
         cluster.RunFor(2000); // Let all members persist the cluster time.
         RestartAllWithClocksShiftedByDays(cluster, 0.5, 0.5, 400);
@@ -455,14 +434,6 @@ public sealed class MemberTests
             (0.5 * 86_400) + 55,
             (0.5 * 86_400) + 90
         );
-    }
-
-    private static Failure? ChangeMembership(ThreeMemberCluster cluster, MembershipChange change)
-    {
-        var callback = new ResultRecordingCallback();
-        cluster.EnqueueInput(cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
-        cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
-        return callback.Failure;
     }
 
     private static MemberId[] GetOtherMemberIds(MemberId member) =>
@@ -516,8 +487,7 @@ public sealed class MemberTests
 
     private static long SubmitCommandAndGetClusterTimeMs(ThreeMemberCluster cluster)
     {
-        var callback = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
-        cluster.RunUntil(() => callback.Result is not null);
+        cluster.Execute(cluster.LeaderId, NextIdCommand);
         return cluster[cluster.LeaderId].State.ClusterTimeMs;
     }
 

@@ -11,8 +11,7 @@ public sealed class MembershipAuditTests
         var cluster = new ThreeMemberCluster();
         cluster.RunUntil(() => !cluster.LeaderId.IsNone);
         var admin = new CreateUserCommand("root", default, [new(Permission.Admin, "")]);
-        var created = cluster.SubmitCommand(cluster.LeaderId, admin);
-        cluster.RunUntil(() => created.Result is not null);
+        cluster.Execute(cluster.LeaderId, admin);
         cluster.RunFor(1000);
         var (leader, follower) = (cluster.LeaderId, cluster.FirstFollowerId);
         var removed = cluster.Configuration.Voters.Single(id => id != leader && id != follower);

@@ -1,5 +1,4 @@
 using Ordo.Primitives;
-using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
@@ -22,7 +21,7 @@ public sealed class ReconfigurationTests
     {
         var (remaining, removed) = (FollowerIds[0], FollowerIds[1]);
         SendHandshakeToLeader(remaining);
-        Assert.Null(RequestMembershipChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
+        Assert.Null(_cluster.ChangeMembership(new MembershipChange.RemoveMember(removed.Value)));
         Assert.Equal(2, _cluster[_cluster.LeaderId].Configuration.Members.Count);
     }
 
@@ -43,7 +42,7 @@ public sealed class ReconfigurationTests
             RequestChangeAndGetRejectionReason(new MembershipChange.ReplaceMember(FollowerIds[1].Value)),
             StringComparison.Ordinal
         );
-        Assert.Null(RequestMembershipChange(new MembershipChange.ReplaceMember(unreachable.Value)).Failure);
+        Assert.Null(_cluster.ChangeMembership(new MembershipChange.ReplaceMember(unreachable.Value)));
         Assert.True(_cluster[_cluster.LeaderId].Configuration[unreachable.Value]!.IsWaitingToJoin);
     }
 
@@ -51,23 +50,18 @@ public sealed class ReconfigurationTests
     public void Follower_redirects_to_the_leader_and_a_concurrent_change_fails()
     {
         Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
-        var callback = new ResultRecordingCallback();
-        _cluster.EnqueueInput(
-            _cluster.FirstFollowerId,
-            new MembershipChangeInput(callback, new MembershipChange.RemoveMember(1), Principal.System)
-        );
+        var callback = _cluster.SubmitMembershipChange(_cluster.FirstFollowerId, new MembershipChange.RemoveMember(1));
         _cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, callback.Failure?.Kind);
         Assert.Contains($"member {_cluster.LeaderId}", callback.Failure?.Reason, StringComparison.Ordinal);
 
-        var (first, second) = (new ResultRecordingCallback(), new ResultRecordingCallback());
-        _cluster.EnqueueInput(
+        var first = _cluster.SubmitMembershipChange(
             _cluster.LeaderId,
-            new MembershipChangeInput(first, new MembershipChange.RemoveMember(FollowerIds[0].Value), Principal.System)
+            new MembershipChange.RemoveMember(FollowerIds[0].Value)
         );
-        _cluster.EnqueueInput(
+        var second = _cluster.SubmitMembershipChange(
             _cluster.LeaderId,
-            new MembershipChangeInput(second, new MembershipChange.RemoveMember(FollowerIds[1].Value), Principal.System)
+            new MembershipChange.RemoveMember(FollowerIds[1].Value)
         );
         _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
         Assert.Equal(FailureKind.Rejected, second.Failure?.Kind);
@@ -82,16 +76,9 @@ public sealed class ReconfigurationTests
     public void Pending_change_fails_as_outcome_unknown_when_the_leader_changes()
     {
         Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
-        var (leader, callback) = (_cluster.LeaderId, new ResultRecordingCallback());
+        var leader = _cluster.LeaderId;
         _cluster.ShouldInterceptMessage = _ => true; // No further message is delivered.
-        _cluster.EnqueueInput(
-            leader,
-            new MembershipChangeInput(
-                callback,
-                new MembershipChange.RemoveMember(FollowerIds[0].Value),
-                Principal.System
-            )
-        );
+        var callback = _cluster.SubmitMembershipChange(leader, new MembershipChange.RemoveMember(FollowerIds[0].Value));
         _cluster.RunFor(5);
         _cluster.IsolatedMemberIds.Add(leader);
         _cluster.ShouldInterceptMessage = _ => false;
@@ -133,16 +120,8 @@ public sealed class ReconfigurationTests
 
     private string RequestChangeAndGetRejectionReason(MembershipChange change)
     {
-        var failure = RequestMembershipChange(change).Failure!.Value;
+        var failure = _cluster.ChangeMembership(change)!.Value;
         Assert.Equal(FailureKind.Rejected, failure.Kind);
         return failure.Reason;
-    }
-
-    private ResultRecordingCallback RequestMembershipChange(MembershipChange change)
-    {
-        var callback = new ResultRecordingCallback();
-        _cluster.EnqueueInput(_cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
-        _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
-        return callback;
     }
 }

@@ -50,8 +50,7 @@ public sealed class SmallMemberTests
     [Fact]
     public void Member_is_not_added_if_the_history_would_fill_its_disk_budget()
     {
-        var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand("s", IdempotencyKey: "k"));
-        _cluster.RunUntil(() => callback.Result is not null);
+        _cluster.Execute(_cluster.LeaderId, new NextIdsCommand("s", IdempotencyKey: "k"));
         var handshake = CreateHandshake(new MemberId(4), SmallBudget) with
         {
             MaxDiskBudgetBytes = Leader.State.Quotas.Disk.UsedBytes,
@@ -133,18 +132,11 @@ public sealed class SmallMemberTests
     {
         while (Leader.State.Quotas.Memory.UsedBytes < bytes)
         {
-            var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand($"s{Leader.State.Position}"));
-            _cluster.RunUntil(() => callback.Result is not null);
-            Assert.Equal(CommandStatus.Ok, callback.Result?.Status);
+            var result = _cluster.Execute(_cluster.LeaderId, new NextIdsCommand($"s{Leader.State.Position}"));
+            Assert.Equal(CommandStatus.Ok, result.Status);
         }
     }
 
     /// <summary>Returns why the change has failed, or null.</summary>
-    private string? Change(MembershipChange change)
-    {
-        var callback = new ResultRecordingCallback();
-        _cluster.EnqueueInput(_cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
-        _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
-        return callback.Failure?.Reason;
-    }
+    private string? Change(MembershipChange change) => _cluster.ChangeMembership(change)?.Reason;
 }

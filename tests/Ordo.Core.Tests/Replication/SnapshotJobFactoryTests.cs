@@ -14,8 +14,7 @@ public sealed class SnapshotJobFactoryTests
         var leader = cluster.LeaderId;
         for (var count = 0; count < 3; count++)
         {
-            var request = cluster.SubmitCommand(leader, new NextIdsCommand("orders"));
-            cluster.RunUntil(() => request.Result is not null);
+            cluster.Execute(leader, new NextIdsCommand("orders"));
         }
 
         var reports = new List<MemberInput>();

@@ -215,7 +215,6 @@ internal sealed class ThreeMemberCluster
     public ResultRecordingCallback SubmitCommand(
         MemberId id,
         Command command,
-        SessionRequestId? sessionRequestId = null,
         int deadlineMs = 5000,
         Principal? principal = null
     )
@@ -226,13 +225,40 @@ internal sealed class ThreeMemberCluster
                 new SubmitCommandInput(
                     callback,
                     command,
-                    sessionRequestId,
+                    SessionRequestId: null,
                     new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs),
                     principal ?? Principal.System
                 )
             );
         return callback;
     }
+
+    /// <summary>Submits a command, and runs the cluster until the command has a result.</summary>
+    public CommandResult Execute(MemberId id, Command command, Principal? principal = null)
+    {
+        var callback = SubmitCommand(id, command, principal: principal);
+        RunUntil(() => callback.Result is not null);
+        return callback.Result!.Value;
+    }
+
+    /// <summary>Submits a command, and runs the cluster until the command has a result or has failed.</summary>
+    public ResultRecordingCallback TryExecute(MemberId id, Command command, Principal? principal = null) =>
+        RunUntilCompleted(SubmitCommand(id, command, principal: principal));
+
+    public ResultRecordingCallback SubmitMembershipChange(
+        MemberId id,
+        MembershipChange change,
+        Principal? principal = null
+    )
+    {
+        var callback = new ResultRecordingCallback();
+        EnqueueInput(id, new MembershipChangeInput(callback, change, principal ?? Principal.System));
+        return callback;
+    }
+
+    /// <summary>Submits a change to the leader, and returns its failure, or null if it has succeeded.</summary>
+    public Failure? ChangeMembership(MembershipChange change, Principal? principal = null) =>
+        RunUntilCompleted(SubmitMembershipChange(LeaderId, change, principal)).Failure;
 
     public ResultRecordingCallback SubmitRead(MemberId id, bool local, int deadlineMs = 5000)
     {
@@ -303,6 +329,12 @@ internal sealed class ThreeMemberCluster
     public void RunWithStoppedClock(MemberId id)
     {
         while (StepMember(id) <= new Instant(NowMicroseconds) || _pendingInputsByMember[id].Count > 0) { }
+    }
+
+    private ResultRecordingCallback RunUntilCompleted(ResultRecordingCallback callback)
+    {
+        RunUntil(() => callback.Result is not null || callback.Failure is not null);
+        return callback;
     }
 
     /// <summary>Returns when the member wants its next step.</summary>

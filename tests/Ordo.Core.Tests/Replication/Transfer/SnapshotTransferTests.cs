@@ -24,8 +24,7 @@ public sealed class SnapshotTransferTests
         for (var i = 0; i < 80; i++)
         {
             var node = new CreateNode($"/{i}", new byte[PayloadBytes]);
-            var created = _cluster.SubmitCommand(_leader, new UpdateTreeCommand([node], AclIdentity.Anyone));
-            _cluster.RunUntil(() => created.Result is not null);
+            _cluster.Execute(_leader, new UpdateTreeCommand([node], AclIdentity.Anyone));
         }
 
         _cluster.EnqueueInput(_leader, new SnapshotDueInput());
