@@ -8,6 +8,7 @@ using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Runtime;
 using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Embedded;
@@ -100,13 +101,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(
-                id,
-                await EmbeddedHostHarness
-                    .GetOrdoClient(hosts[id - 1])
-                    .GetSequence("orders")
-                    .NextAsync(TestCancellationToken)
-            );
+            Assert.Equal(id, await NextIdAsync(hosts[id - 1]));
         }
 
         var leader = (await EmbeddedHostHarness.GetOrdoClient(hosts[0]).GetClusterAsync(TestCancellationToken))
@@ -114,14 +109,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             .Value;
         await hosts[leader - 1].StopAsync(TestCancellationToken);
         var survivors = hosts.Where((_, index) => index != leader - 1).ToList();
-        Assert.Equal(
-            4,
-            await EmbeddedHostHarness.GetOrdoClient(survivors[0]).GetSequence("orders").NextAsync(TestCancellationToken)
-        );
-        Assert.Equal(
-            5,
-            await EmbeddedHostHarness.GetOrdoClient(survivors[1]).GetSequence("orders").NextAsync(TestCancellationToken)
-        );
+        Assert.Equal(4, await NextIdAsync(survivors[0]));
+        Assert.Equal(5, await NextIdAsync(survivors[1]));
     }
 
     [Fact]
@@ -179,13 +168,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             failure.Message
         );
         conflictingHost.Dispose();
-        Assert.Equal(
-            1,
-            await EmbeddedHostHarness
-                .GetOrdoClient(await _embeddedHostHarness.StartHostAsync(hostNumber: 2))
-                .GetSequence("orders")
-                .NextAsync(TestCancellationToken)
-        );
+        Assert.Equal(1, await NextIdAsync(await _embeddedHostHarness.StartHostAsync(hostNumber: 2)));
     }
 
     [Fact]
@@ -193,7 +176,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var port = TestPortAllocator.AllocateTcp();
         await _embeddedHostHarness.StartHostAsync(configure: options => options.ApiPort = port);
-        var log = new FakeLoggerProvider();
+        var log = new RecordingLogger();
         var host = _embeddedHostHarness.BuildHost(
             new() { ["urls"] = $"http://localhost:{port}", ["ConnectionStrings:ordo"] = "ordo-1:7410" },
             options => options.ApiPort = port,
@@ -205,7 +188,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         string[] messages = ["ConnectionStrings:ordo is set", $"Port {port} is both", "Hosting failed to start"];
         Assert.All(messages, message =>
-            Assert.Single(log.GetEntries(), entry => entry.Text.Contains(message, StringComparison.Ordinal))
+            Assert.Single(log.GetMessages(LogLevel.Trace), line => line.Contains(message, StringComparison.Ordinal))
         );
     }
 
@@ -237,7 +220,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Fatal_member_error_stops_the_host_with_one_critical_log_line()
     {
-        var (disk, log) = (new MemoryDisk(), new FakeLoggerProvider());
+        var (disk, log) = (new MemoryDisk(), new RecordingLogger());
         var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
         {
             services.AddSingleton<MemberHostOpener>((options, loggers) => MemberHost.Open(options, loggers, disk));
@@ -257,7 +240,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         Assert.True(failure is OrdoOutcomeUnknownException or OrdoUnavailableException, $"{failure}");
         await stopping.Task.WaitAsync(TestCancellationToken);
-        var line = Assert.Single(log.GetEntries(), line => line.Level == LogLevel.Critical).Text;
+        var line = Assert.Single(log.GetMessages(LogLevel.Critical));
         Assert.Matches("^Stopping the application because member 1 failed: .*Injected: the flush.*$", line);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = exitCode;
@@ -306,16 +289,14 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Several_members_in_production_wait_for_initialization_through_one_API_port()
     {
         _embeddedHostHarness.EnvironmentName = Environments.Production;
-        var (settings, port, log) = (
-            CreateClusterSettings(2),
-            TestPortAllocator.AllocateTcp(),
-            new FakeLoggerProvider()
-        );
+        var (settings, port, log) = (CreateClusterSettings(2), TestPortAllocator.AllocateTcp(), new RecordingLogger());
         var first = await _embeddedHostHarness.StartHostAsync(
             new(settings) { ["Ordo:member"] = "1" },
             configureServices: services => services.AddLogging(logging => logging.AddProvider(log))
         );
-        Assert.Contains(log.GetEntries(), entry => entry.Text.Contains("Set Ordo:apiPort", StringComparison.Ordinal));
+        Assert.Contains(log.GetMessages(LogLevel.Trace), line =>
+            line.Contains("Set Ordo:apiPort", StringComparison.Ordinal)
+        );
         await _embeddedHostHarness.StartHostAsync(
             new(settings) { ["Ordo:member"] = "2", ["Ordo:apiPort"] = $"{port}" },
             hostNumber: 2
@@ -324,10 +305,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
         await client.Admin.InitializeClusterAsync(cancellationToken: TestCancellationToken);
 
-        Assert.Equal(
-            1,
-            await EmbeddedHostHarness.GetOrdoClient(first).GetSequence("orders").NextAsync(TestCancellationToken)
-        );
+        Assert.Equal(1, await NextIdAsync(first));
     }
 
     [Fact]
@@ -336,7 +314,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var settings = CreateClusterSettings(2);
         var first = await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = "1" });
         await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = "2" }, hostNumber: 2);
-        await EmbeddedHostHarness.GetOrdoClient(first).GetSequence("orders").NextAsync(TestCancellationToken);
+        await NextIdAsync(first);
         await first.StopAsync(TestCancellationToken);
 
         // The member listens so long that its old cluster contacts it first.
@@ -406,22 +384,25 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
 
         var host = _embeddedHostHarness.BuildHost();
-        var first = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(TestCancellationToken);
+        var first = NextIdAsync(host);
         await host.StartAsync(TestCancellationToken);
         Assert.Equal(1, await first);
     }
 
     public ValueTask DisposeAsync() => _embeddedHostHarness.DisposeAsync();
 
+    private static ValueTask<long> NextIdAsync(IHost host) =>
+        EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(TestCancellationToken);
+
     /// <summary>Starts and stops a host, and returns the warnings and errors that it logged.</summary>
-    private async Task<List<string>> RunHostAndGetWarningsAsync()
+    private async Task<IReadOnlyList<string>> RunHostAndGetWarningsAsync()
     {
-        var log = new FakeLoggerProvider();
+        var log = new RecordingLogger();
         using var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
             services.AddLogging(logging => logging.AddProvider(log))
         );
         await host.StopAsync(TestCancellationToken);
-        return [.. log.GetEntries().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
+        return log.GetMessages(LogLevel.Warning);
     }
 
     private static Dictionary<string, string?> CreateClusterSettings(int memberCount)
@@ -460,41 +441,5 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         public async Task StopAsync(CancellationToken cancellationToken) =>
             AllocatedIds.Add(await _sequence!.NextAsync(cancellationToken));
-    }
-
-    private sealed class FakeLoggerProvider : ILoggerProvider, ILogger
-    {
-        private readonly List<(LogLevel Level, string Text)> _entries = [];
-
-        public List<(LogLevel Level, string Text)> GetEntries()
-        {
-            lock (_entries)
-            {
-                return [.. _entries];
-            }
-        }
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        )
-        {
-            lock (_entries)
-            {
-                _entries.Add((logLevel, formatter(state, exception)));
-            }
-        }
-
-        public void Dispose() { }
     }
 }

@@ -1,9 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Net.Client;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.TestHost;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Ordo.Protocol.V1;
 using Ordo.Server.Tests.Hosting;
@@ -24,11 +20,7 @@ public sealed class GrpcShutdownTests
     {
         await using var member = new SingleMemberFixture();
         await member.InitializeAsync();
-        var server = (TestServer)member.Services.GetRequiredService<IServer>();
-        using var channel = GrpcChannel.ForAddress(
-            server.BaseAddress,
-            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
-        );
+        using var channel = member.CreateGrpcChannel();
         var sessions = new SessionService.SessionServiceClient(channel);
         using var usedStream = sessions.Execute(cancellationToken: TestCancellationToken);
         Assert.Equal(1, (
@@ -64,11 +56,7 @@ public sealed class GrpcShutdownTests
         using var log = new RecordingLogger();
         await using var member = new SingleMemberFixture { LoggerFactory = log };
         await member.InitializeAsync();
-        var server = (TestServer)member.Services.GetRequiredService<IServer>();
-        using var channel = GrpcChannel.ForAddress(
-            server.BaseAddress,
-            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
-        );
+        using var channel = member.CreateGrpcChannel();
         var topics = new TopicService.TopicServiceClient(channel);
         var message = new NewMessage { Data = ByteString.CopyFrom(new byte[200_000]) };
         var request = new PublishRequest { Name = "a", Messages = { message } };

@@ -1,10 +1,6 @@
 using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Net.Client;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.TestHost;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Features;
@@ -202,8 +198,7 @@ public sealed class RequestStreamTests : IAsyncLifetime
     private async Task<List<ResponseItem>> ExecuteAsync(IEnumerable<RequestItem> items, Metadata? headers = null)
     {
         var cancellation = TestContext.Current.CancellationToken;
-        var server = (TestServer)_member.Services.GetRequiredService<IServer>();
-        using var channel = GrpcChannel.ForAddress(server.BaseAddress, new() { HttpHandler = server.CreateHandler() });
+        using var channel = _member.CreateGrpcChannel();
         using var call = new SessionService.SessionServiceClient(channel).Execute(
             headers,
             cancellationToken: cancellation

@@ -78,26 +78,12 @@ public sealed class SequenceServiceTests(SingleMemberFixture member) : IClassFix
     [Fact]
     public async Task Stream_responds_to_every_rejected_item_with_a_maximum_length_name()
     {
-        var frames = Enumerable
-            .Range(0, 100)
-            .Select(frame => new ExecuteRequest
-            {
-                Items =
-                {
-                    Enumerable
-                        .Range(0, 200)
-                        .Select(item => new RequestItem
-                        {
-                            RequestNumber = (ulong)((frame * 200) + item),
-                            Next = new() { Name = new string('n', 200), MustExist = true },
-                        }),
-                },
-            });
-        var result = await _rawGrpcClient.CallAsync(SessionServicePath + "Execute", [.. frames]);
-        var items = result
-            .ResponseMessages.SelectMany(message => ExecuteResponse.Parser.ParseFrom(message).Items)
-            .ToList();
-        Assert.Equal((0, 20_000), (result.StatusCode, items.DistinctBy(item => item.RequestNumber).Count()));
+        var items = await StreamAsync(
+            new NextRequest { Name = new string('n', 200), MustExist = true },
+            frameCount: 100,
+            itemsPerFrame: 200
+        );
+        Assert.Equal(20_000, items.DistinctBy(item => item.RequestNumber).Count());
         Assert.All(items, item => Assert.Equal("sequence-not-found", item.Problem.Code));
     }
 
@@ -106,27 +92,22 @@ public sealed class SequenceServiceTests(SingleMemberFixture member) : IClassFix
     {
         const int FrameCount = 200;
         const int ItemsPerFrame = 100;
-        var frames = Enumerable
-            .Range(0, FrameCount)
-            .Select(frame => new ExecuteRequest
-            {
-                Items =
-                {
-                    Enumerable
-                        .Range(0, ItemsPerFrame)
-                        .Select(item => new RequestItem
-                        {
-                            RequestNumber = (ulong)((frame * ItemsPerFrame) + item + 1),
-                            Next = new() { Name = "g:many" },
-                        }),
-                },
-            });
-        var result = await _rawGrpcClient.CallAsync(SessionServicePath + "Execute", [.. frames]);
-        var items = result
-            .ResponseMessages.SelectMany(message => ExecuteResponse.Parser.ParseFrom(message).Items)
-            .ToList();
+        var items = await StreamAsync(new NextRequest { Name = "g:many" }, FrameCount, ItemsPerFrame);
         Assert.All(items, item => Assert.Equal((long)item.RequestNumber, item.Next.First));
         Assert.Equal(FrameCount * ItemsPerFrame, items.DistinctBy(item => item.RequestNumber).Count());
         Assert.Equal(FrameCount * ItemsPerFrame, items.Count);
+    }
+
+    /// <summary>Repeats a request on one stream, with request numbers from 1, and returns all replies.</summary>
+    private async Task<List<ResponseItem>> StreamAsync(NextRequest request, int frameCount, int itemsPerFrame)
+    {
+        var frames = Enumerable
+            .Range(1, frameCount * itemsPerFrame)
+            .Select(number => new RequestItem { RequestNumber = (ulong)number, Next = request })
+            .Chunk(itemsPerFrame)
+            .Select(items => new ExecuteRequest { Items = { items } });
+        var result = await _rawGrpcClient.CallAsync(SessionServicePath + "Execute", [.. frames]);
+        Assert.Equal((int)StatusCode.OK, result.StatusCode);
+        return [.. result.ResponseMessages.SelectMany(message => ExecuteResponse.Parser.ParseFrom(message).Items)];
     }
 }

@@ -18,12 +18,7 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
     {
         var name = $"http-{version}";
         var holder = await _api.HoldLockAsync(name);
-        using var http = new HttpClient
-        {
-            BaseAddress = _api.BaseAddress,
-            DefaultRequestVersion = Version.Parse(version),
-            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        };
+        using var http = TestApiClient.CreateHttpClient(_api.BaseAddress, Version.Parse(version));
         var waiter = await new TestApiClient(http).JoinQueueAsync(name);
 
         http.CancelPendingRequests();

@@ -1,3 +1,4 @@
+using Grpc.Net.Client;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,13 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             new HttpClient(new DocumentedErrorHandler(server.CreateHandler())) { BaseAddress = server.BaseAddress }
         );
         await TestCluster.WaitUntilReadyAsync(_server);
+    }
+
+    /// <summary>Creates a gRPC channel that reaches the member in memory.</summary>
+    internal GrpcChannel CreateGrpcChannel()
+    {
+        var server = (TestServer)Services.GetRequiredService<IServer>();
+        return GrpcChannel.ForAddress(server.BaseAddress, new() { HttpHandler = server.CreateHandler() });
     }
 
     public async ValueTask DisposeAsync()

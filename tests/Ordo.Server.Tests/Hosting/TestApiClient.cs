@@ -24,6 +24,15 @@ internal sealed class TestApiClient(HttpClient client)
 {
     public Uri BaseAddress => client.BaseAddress!;
 
+    /// <summary>Creates an HTTP client that uses exactly one HTTP version.</summary>
+    public static HttpClient CreateHttpClient(Uri address, Version version) =>
+        new()
+        {
+            BaseAddress = address,
+            DefaultRequestVersion = version,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+
     public Task<TestHttpResponse> GetAsync(string path) => SendAsync("GET", path);
 
     public Task<TestHttpResponse> PostAsync(string path, params (string Name, string Value)[] headers) =>

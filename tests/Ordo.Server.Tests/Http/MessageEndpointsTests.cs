@@ -97,12 +97,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        using var client = new HttpClient
-        {
-            DefaultRequestVersion = new Version(version),
-            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            BaseAddress = cluster.CreateApiClient(1).BaseAddress,
-        };
+        using var client = TestApiClient.CreateHttpClient(cluster.CreateApiClient(1).BaseAddress, new Version(version));
         var api = new TestApiClient(client);
         Assert.Equal(
             HttpStatusCode.OK,

@@ -1,20 +1,20 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
+using Ordo.Server.Tests.Runtime;
 using Ordo.Testing;
 
 namespace Ordo.Server.Tests.Leadership;
 
 /// <summary>Runs several hosts against one in-memory member, and records their logs.</summary>
-internal sealed class LeadershipHarness(OrdoTestMember member) : ILoggerProvider, ILogger, IAsyncDisposable
+internal sealed class LeadershipHarness(OrdoTestMember member) : IAsyncDisposable
 {
     /// <summary>This lock outlasts every test, so a takeover proves that it was released.</summary>
     public static readonly LockOptions LongLock = new() { Ttl = TimeSpan.FromHours(1) };
 
     private readonly List<IHost> _hosts = [];
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly RecordingLogger _log = new();
 
     public OrdoTestMember Member => member;
 
@@ -27,7 +27,7 @@ internal sealed class LeadershipHarness(OrdoTestMember member) : ILoggerProvider
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         var validation = new ServiceProviderOptions { ValidateOnBuild = true, ValidateScopes = true };
         builder.ConfigureContainer(new DefaultServiceProviderFactory(validation));
-        builder.Logging.AddProvider(this);
+        builder.Logging.AddProvider(_log);
         configureServices(builder.Services.AddSingleton(Client));
         var host = builder.Build();
         _hosts.Add(host);
@@ -41,10 +41,7 @@ internal sealed class LeadershipHarness(OrdoTestMember member) : ILoggerProvider
                 is { HolderCount: 1, WaiterCount: 1 }
         );
 
-    public Task WaitForLogAsync(string text) =>
-        Eventually.TrueAsync($"the log contains '{text}'", () =>
-            _log.Any(line => line.Contains(text, StringComparison.Ordinal))
-        );
+    public Task WaitForLogAsync(string text) => _log.WaitForMessageAsync(LogLevel.Trace, text);
 
     public async ValueTask DisposeAsync()
     {
@@ -57,20 +54,4 @@ internal sealed class LeadershipHarness(OrdoTestMember member) : ILoggerProvider
 
         await member.DisposeAsync();
     }
-
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel,
-        EventId eventId,
-        TState state,
-        Exception? exception,
-        Func<TState, Exception?, string> formatter
-    ) => _log.Enqueue($"{formatter(state, exception)} {exception?.Message}");
-
-    void IDisposable.Dispose() { }
 }

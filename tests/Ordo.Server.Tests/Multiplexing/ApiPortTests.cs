@@ -61,12 +61,7 @@ public sealed class ApiPortTests
     }
 
     private static HttpClient CreateHttpClient(int port, Version version) =>
-        new()
-        {
-            BaseAddress = new Uri($"http://{IPAddress.Loopback}:{port}"),
-            DefaultRequestVersion = version,
-            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        };
+        TestApiClient.CreateHttpClient(new Uri($"http://{IPAddress.Loopback}:{port}"), version);
 
     private static async Task<int> PostNextIdAsync(int port, Version version)
     {

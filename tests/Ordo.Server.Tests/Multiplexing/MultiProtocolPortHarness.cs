@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Multiplexing;
+using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
@@ -96,12 +97,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     /// <summary>Creates a client that uses exactly one HTTP version and has its own connection pool.</summary>
     public HttpClient CreateHttpClient(Version version) =>
-        new()
-        {
-            BaseAddress = new Uri($"http://{ConnectEndPoint}"),
-            DefaultRequestVersion = version,
-            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        };
+        TestApiClient.CreateHttpClient(new Uri($"http://{ConnectEndPoint}"), version);
 
     public ILogger CreateLogger(string categoryName) => this;
 

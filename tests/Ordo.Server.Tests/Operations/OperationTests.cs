@@ -1,9 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Net.Client;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.TestHost;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Embedded;
@@ -79,13 +75,8 @@ public sealed class GrpcOperationTests(SingleMemberFixture member) : OperationTe
         await AssertFailsAsync(status, errorCode, call.ResponseAsync);
     }
 
-    protected override CallInvoker CreateInvoker(SingleMemberFixture target)
-    {
-        var server = (TestServer)target.Services.GetRequiredService<IServer>();
-        return GrpcChannel
-            .ForAddress(server.BaseAddress, new GrpcChannelOptions { HttpHandler = server.CreateHandler() })
-            .CreateCallInvoker();
-    }
+    protected override CallInvoker CreateInvoker(SingleMemberFixture target) =>
+        target.CreateGrpcChannel().CreateCallInvoker();
 }
 
 public sealed class InProcessOperationTests(SingleMemberFixture member) : OperationTests(member)

@@ -25,7 +25,7 @@ public sealed class MemberHostTests : IDisposable
         var cancellation = TestContext.Current.CancellationToken;
         var disk = new ObservableDisk(_disk);
         var host = await InitializeDirectoryAndStartHostAsync(members: 3, disk);
-        var pending = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        var pending = SubmitNextIdAsync(host);
         var rollback = CreatePeerHandshake(host, new IncarnationRecord(ulong.MaxValue, RecordNumber: 1));
         var (flushStarted, resumeFlush) = (CreateCompletionSource(), CreateCompletionSource());
         var handshakeThread = new Thread(() => host.Peers.HandleHandshake(rollback)) { IsBackground = true };
@@ -40,7 +40,7 @@ public sealed class MemberHostTests : IDisposable
         handshakeThread.Start();
         try
         {
-            await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
+            await flushStarted.Task.WaitOrTimeoutAsync();
             var disposal = host.DisposeAsync().AsTask();
             await Eventually.TrueAsync("the host stops", () =>
             {
@@ -48,7 +48,7 @@ public sealed class MemberHostTests : IDisposable
                 _ = Task.Run(() => _clock.Advance(TestClockExtensions.LongStep), cancellation);
                 return disposal.IsCompletedSuccessfully;
             });
-            Assert.NotNull((await pending.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation)).Failure);
+            Assert.NotNull((await pending.WaitOrTimeoutAsync()).Failure);
             Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
         }
         finally
@@ -63,7 +63,7 @@ public sealed class MemberHostTests : IDisposable
     public async Task Failed_read_of_the_history_makes_the_member_reject_requests()
     {
         await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
-        var pending = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        var pending = SubmitNextIdAsync(host);
 
         var failed = await host.ReadAsync<bool>(
             _ => throw new HistoryReadException("Bad."),
@@ -83,23 +83,13 @@ public sealed class MemberHostTests : IDisposable
     public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
         await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
-        var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        var command = SubmitNextIdAsync(host);
         var read = host.ReadAsync(_ => true, local: false, LongRequestDeadline);
         // After this read, the event loop has received both earlier requests.
         await host.ReadAsync(_ => true, local: true, LongRequestDeadline);
         await _clock.SkipUntilAsync(host.StopAsync());
-        Assert.Equal(
-            FailureKind.Unavailable,
-            (await command.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
-                .Failure!
-                .Value
-                .Kind
-        );
-        Assert.NotNull(
-            (
-                await read.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken)
-            ).Failure
-        );
+        Assert.Equal(FailureKind.Unavailable, (await command.WaitOrTimeoutAsync()).Failure!.Value.Kind);
+        Assert.NotNull((await read.WaitOrTimeoutAsync()).Failure);
         Assert.Null(await host.StopReasonTask);
     }
 
@@ -109,12 +99,7 @@ public sealed class MemberHostTests : IDisposable
     {
         var observableDisk = new ObservableDisk(_disk);
         await using var host = await InitializeDirectoryAndStartHostAsync(members: 1, observableDisk);
-        Assert.Equal(
-            1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result.GetPayload<IssuedIds>()
-                .FirstId
-        );
+        Assert.Equal(1, (await SubmitNextIdAsync(host)).Result.GetPayload<IssuedIds>().FirstId);
 
         var (flushStarted, failFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
@@ -123,11 +108,8 @@ public sealed class MemberHostTests : IDisposable
             failFlush.Wait();
             throw new IOException("The disk is gone.");
         };
-        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
-        await flushStarted.Task.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        var inFlight = SubmitNextIdAsync(host);
+        await flushStarted.Task.WaitOrTimeoutAsync();
 
         var (stepStarted, resumeStep) = (CreateCompletionSource(), new ManualResetEventSlim());
         var blockingRead = host.ReadAsync(
@@ -140,40 +122,16 @@ public sealed class MemberHostTests : IDisposable
             local: true,
             LongRequestDeadline
         );
-        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
-        var queued = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        await stepStarted.Task.WaitOrTimeoutAsync();
+        var queued = SubmitNextIdAsync(host);
         failFlush.Set();
-        Assert.Contains(
-            "The disk is gone.",
-            await host.StopReasonTask.WaitAsync(
-                MemberInputRecorder.DefaultWaitTimeout,
-                TestContext.Current.CancellationToken
-            ),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("The disk is gone.", await host.StopReasonTask.WaitOrTimeoutAsync(), StringComparison.Ordinal);
         resumeStep.Set();
 
-        Assert.Equal(
-            FailureKind.OutcomeUnknown,
-            (await inFlight.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
-                .Failure!
-                .Value
-                .Kind
-        );
-        Assert.Equal(
-            FailureKind.Unavailable,
-            (await queued.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
-                .Failure!
-                .Value
-                .Kind
-        );
+        Assert.Equal(FailureKind.OutcomeUnknown, (await inFlight.WaitOrTimeoutAsync()).Failure!.Value.Kind);
+        Assert.Equal(FailureKind.Unavailable, (await queued.WaitOrTimeoutAsync()).Failure!.Value.Kind);
         Assert.True((await blockingRead).Value);
-        var afterStop = await host.SubmitAsync(
-            Principal.System,
-            new NextIdsCommand("a"),
-            session: null,
-            LongRequestDeadline
-        );
+        var afterStop = await SubmitNextIdAsync(host);
         Assert.Equal(FailureKind.Unavailable, afterStop.Failure?.Kind);
     }
 
@@ -184,12 +142,7 @@ public sealed class MemberHostTests : IDisposable
         await Assert.ThrowsAsync<ArgumentException>(() =>
             host.SubmitAsync(Principal.System, new NextIdsCommand("a", Count: -1), session: null, LongRequestDeadline)
         );
-        Assert.Equal(
-            1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result.GetPayload<IssuedIds>()
-                .FirstId
-        );
+        Assert.Equal(1, (await SubmitNextIdAsync(host)).Result.GetPayload<IssuedIds>().FirstId);
     }
 
     [Fact]
@@ -216,18 +169,7 @@ public sealed class MemberHostTests : IDisposable
         _clock.Advance(TimeSpan.FromSeconds(61));
         host.Peers.HandleHandshake(handshake);
         Assert.Equal(2, GetPeerRejectionWarnings().Count);
-        var identity = GetDirectoryIdentity(host);
-        Assert.Null(
-            host.Peers.HandleHandshake(
-                new Handshake(
-                    new MemberId(2),
-                    new MemberId(1),
-                    identity.Configuration![2]!.DirectoryId,
-                    identity.Configuration,
-                    default(IncarnationRecord)
-                )
-            )
-        );
+        Assert.Null(host.Peers.HandleHandshake(CreatePeerHandshake(host, default)));
         Assert.Null(host.PeerRejectionReason);
     }
 
@@ -271,12 +213,7 @@ public sealed class MemberHostTests : IDisposable
         copy.SimulateProcessKill();
         await using (var host = await StartHostOnExistingDirectoryAsync(members: 3, copy))
         {
-            var pendingCommand = host.SubmitAsync(
-                Principal.System,
-                new NextIdsCommand("a"),
-                session: null,
-                LongRequestDeadline
-            );
+            var pendingCommand = SubmitNextIdAsync(host);
             Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, acknowledged)));
             Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
             await AssertUnavailableAsync(host, "older copy");
@@ -349,10 +286,7 @@ public sealed class MemberHostTests : IDisposable
         host.Start();
         Assert.Contains(
             "is damaged at offset 64",
-            await host.StopReasonTask.WaitAsync(
-                MemberInputRecorder.DefaultWaitTimeout,
-                TestContext.Current.CancellationToken
-            ),
+            await host.StopReasonTask.WaitOrTimeoutAsync(),
             StringComparison.Ordinal
         );
         Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
@@ -363,31 +297,17 @@ public sealed class MemberHostTests : IDisposable
     {
         var observableDisk = new ObservableDisk(_disk);
         var host = await InitializeDirectoryAndStartHostAsync(members: 1, observableDisk);
-        Assert.Equal(
-            1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result.GetPayload<IssuedIds>()
-                .FirstId
-        );
+        Assert.Equal(1, (await SubmitNextIdAsync(host)).Result.GetPayload<IssuedIds>().FirstId);
         var (flushStarted, resumeFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
         {
             flushStarted.TrySetResult();
             resumeFlush.Wait();
         };
-        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
-        await flushStarted.Task.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        var inFlight = SubmitNextIdAsync(host);
+        await flushStarted.Task.WaitOrTimeoutAsync();
         await _clock.SkipUntilAsync(host.DisposeAsync().AsTask());
-        Assert.Equal(
-            FailureKind.OutcomeUnknown,
-            (await inFlight.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
-                .Failure!
-                .Value
-                .Kind
-        );
+        Assert.Equal(FailureKind.OutcomeUnknown, (await inFlight.WaitOrTimeoutAsync()).Failure!.Value.Kind);
         Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
 
         resumeFlush.Set();
@@ -420,7 +340,7 @@ public sealed class MemberHostTests : IDisposable
             local: true,
             LongRequestDeadline
         );
-        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+        await stepStarted.Task.WaitOrTimeoutAsync();
 
         var callers = new CountingCallback[] { new(), new(), new() };
         var term = new Term(1000);
@@ -437,14 +357,7 @@ public sealed class MemberHostTests : IDisposable
         );
         resumeStep.Set();
         Assert.True((await blockingRead).Value);
-        Assert.Contains(
-            "Two leaders",
-            await host.StopReasonTask.WaitAsync(
-                MemberInputRecorder.DefaultWaitTimeout,
-                TestContext.Current.CancellationToken
-            ),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("Two leaders", await host.StopReasonTask.WaitOrTimeoutAsync(), StringComparison.Ordinal);
         await host.StopAsync();
         Assert.Equal([1, 1, 1], callers.Select(caller => caller.CallCount));
     }
@@ -456,21 +369,10 @@ public sealed class MemberHostTests : IDisposable
         _disk.CapacityBytes = 0;
         await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk);
         host.Start();
-        Assert.Equal(
-            FailureKind.Unavailable,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Failure!
-                .Value
-                .Kind
-        );
+        Assert.Equal(FailureKind.Unavailable, (await SubmitNextIdAsync(host)).Failure!.Value.Kind);
         _disk.CapacityBytes = long.MaxValue;
         await _clock.RunUntilAsync(host.StartupFinishedTask);
-        Assert.Equal(
-            1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result.GetPayload<IssuedIds>()
-                .FirstId
-        );
+        Assert.Equal(1, (await SubmitNextIdAsync(host)).Result.GetPayload<IssuedIds>().FirstId);
     }
 
     [Fact]
@@ -511,11 +413,12 @@ public sealed class MemberHostTests : IDisposable
 
     public void Dispose() => _logger.Dispose();
 
+    private static Task<CommandOutcome> SubmitNextIdAsync(MemberHost host) =>
+        host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+
     private static async Task AssertUnavailableAsync(MemberHost host, string cause)
     {
-        var command = new NextIdsCommand("a");
-        var outcome = await host.SubmitAsync(Principal.System, command, session: null, LongRequestDeadline);
-        var failure = outcome.Failure!.Value;
+        var failure = (await SubmitNextIdAsync(host)).Failure!.Value;
         Assert.Equal(FailureKind.Unavailable, failure.Kind);
         Assert.Contains(cause, failure.Reason, StringComparison.Ordinal);
     }

@@ -6,9 +6,6 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>Records the inputs that are posted to a member's event loop.</summary>
 internal sealed class MemberInputRecorder
 {
-    /// <summary>A timeout that is far longer than any expected event takes.</summary>
-    public static readonly TimeSpan DefaultWaitTimeout = TimeSpan.FromSeconds(30);
-
     private readonly Channel<MemberInput> _recordedInputChannel = Channel.CreateUnbounded<MemberInput>();
 
     public void Record(MemberInput input) => _recordedInputChannel.Writer.TryWrite(input);
@@ -16,12 +13,7 @@ internal sealed class MemberInputRecorder
     /// <summary>Waits for the next input and asserts its type.</summary>
     public async Task<T> ExpectNextInputAsync<T>()
         where T : MemberInput =>
-        Assert.IsType<T>(
-            await _recordedInputChannel
-                .Reader.ReadAsync()
-                .AsTask()
-                .WaitAsync(DefaultWaitTimeout, TestContext.Current.CancellationToken)
-        );
+        Assert.IsType<T>(await _recordedInputChannel.Reader.ReadAsync().AsTask().WaitOrTimeoutAsync());
 
     /// <summary>Removes and returns all recorded inputs.</summary>
     public IReadOnlyList<MemberInput> Drain()

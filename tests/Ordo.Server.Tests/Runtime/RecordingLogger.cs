@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>Records log messages so that tests can inspect them or wait for them.</summary>
-internal sealed class RecordingLogger : ILoggerFactory, ILogger
+internal sealed class RecordingLogger : ILoggerFactory, ILoggerProvider, ILogger
 {
     private readonly Lock _lock = new();
     private readonly List<(LogLevel Level, string Text)> _entries = [];

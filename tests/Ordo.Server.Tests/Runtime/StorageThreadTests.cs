@@ -76,12 +76,7 @@ public sealed class StorageThreadTests
         {
             _disk.InjectFailureUntilRestart(0);
             thread.EnqueueRecord(TestStorage.CreateLogRecord(1));
-            Assert.IsType<WalFailedException>(
-                await failed.Task.WaitAsync(
-                    MemberInputRecorder.DefaultWaitTimeout,
-                    TestContext.Current.CancellationToken
-                )
-            );
+            Assert.IsType<WalFailedException>(await failed.Task.WaitOrTimeoutAsync());
         }
 
         Assert.Empty(_inputRecorder.Drain());
@@ -94,9 +89,6 @@ public sealed class StorageThreadTests
     {
         var freeSpaceChecked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         disk.OnFreeSpaceCheck = () => freeSpaceChecked.TrySetResult();
-        await freeSpaceChecked.Task.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await freeSpaceChecked.Task.WaitOrTimeoutAsync();
     }
 }

@@ -29,10 +29,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     {
         var connection = await ConnectAndHandshakeAsync();
         connection.PeerSidePipe.Output.Complete();
-        await connection.ConnectionHandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await connection.ConnectionHandlerTask.WaitOrTimeoutAsync();
         Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
@@ -41,17 +38,11 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     {
         var older = await ConnectAndHandshakeAsync();
         var newer = await ConnectAndHandshakeAsync();
-        await older.ConnectionHandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await older.ConnectionHandlerTask.WaitOrTimeoutAsync();
         Assert.Empty(_fakePeerHost.DisconnectedPeerIds);
 
         newer.PeerSidePipe.Output.Complete();
-        await newer.ConnectionHandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await newer.ConnectionHandlerTask.WaitOrTimeoutAsync();
         Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
@@ -63,10 +54,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         {
             _clock.Advance(TimeSpan.FromSeconds(9));
             await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
-            await _fakePeerHost
-                .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
-                .AsTask()
-                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+            await ReceiveMessageAsync();
         }
 
         Assert.False(connection.ConnectionHandlerTask.IsCompleted);
@@ -89,10 +77,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         async Task<PeerMessage> SendAndReceiveAsync(ReadOnlyMemory<byte> bytes)
         {
             await connection.PeerSidePipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
-            return await _fakePeerHost
-                .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
-                .AsTask()
-                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+            return await ReceiveMessageAsync();
         }
     }
 
@@ -127,15 +112,15 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private static MemberStatus SampleMemberStatusMessage =>
         new(ConsensusRole.Follower, default, ClusterTimeReport: default, default, default);
 
+    private Task<PeerMessage> ReceiveMessageAsync() =>
+        _fakePeerHost.ReceivedMessages.Reader.ReadAsync().AsTask().WaitOrTimeoutAsync();
+
     private async Task SendAndDisconnectAsync(byte[] bytes)
     {
         var connection = new InMemoryConnection(_handler);
         await connection.PeerSidePipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
         await connection.PeerSidePipe.Output.CompleteAsync();
-        await connection.ConnectionHandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await connection.ConnectionHandlerTask.WaitOrTimeoutAsync();
     }
 
     /// <summary>Opens a connection and completes the handshake.</summary>
@@ -156,10 +141,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         Assert.Equal(LocalMemberId, HandshakeCodec.Read(response.Payload).Handshake!.From);
         await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
         // Once the message arrives, the handler has registered this connection as the newest one.
-        await _fakePeerHost
-            .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
-            .AsTask()
-            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+        await ReceiveMessageAsync();
         return connection;
     }
 
@@ -194,8 +176,6 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     {
         public List<MemberId> DisconnectedPeerIds { get; } = [];
 
-        public Channel<Handshake> ReceivedHandshakes { get; } = Channel.CreateUnbounded<Handshake>();
-
         public Channel<PeerMessage> ReceivedMessages { get; } = Channel.CreateUnbounded<PeerMessage>();
 
         public MemberMetrics Metrics { get; } = new();
@@ -209,15 +189,8 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         public Handshake CreateOutgoingHandshake(MemberId peer) =>
             new(LocalMemberId, peer, Guid.NewGuid(), SenderConfiguration: null);
 
-        public string? HandleHandshake(Handshake handshake)
-        {
-            ReceivedHandshakes.Writer.TryWrite(handshake);
-            return null;
-        }
+        public string? HandleHandshake(Handshake handshake) => null;
 
-        /// <summary>
-        /// Completes when the first connection attempt fails. The result indicates whether the peer was reachable.
-        /// </summary>
         public void OnOutboundConnectionOpened(MemberId peer) { }
 
         public void OnInboundConnectionClosed(MemberId peer) => DisconnectedPeerIds.Add(peer);
