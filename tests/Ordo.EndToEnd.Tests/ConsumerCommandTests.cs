@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -95,7 +94,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         await RunAsync($"consumer create {_topic} mailer");
         await RunAsync($"consumer create {_topic} audit --last 0");
         var address = (await shared.GetClusterAsync()).GetMemberClient(1).ApiAddress;
-        await using var client = new OrdoClient(new() { Endpoints = { address }, Timeout = Eventually.DefaultTimeout });
+        await using var client = TestClient.Create(address);
         var mailer = client.GetTopic(_topic).GetConsumer("mailer");
         foreach (var ackId in (await FetchAckIdsAsync()).Take(2))
         {

@@ -47,7 +47,7 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
             Interlocked.Increment(ref _commitCount) % CommitsPerDroppedResponse == 0
         );
         _cluster = await OrdoServeCluster.StartAsync(MemberCount);
-        _ordo = new OrdoClient(new OrdoClientOptions { Endpoints = Endpoints, Timeout = Eventually.DefaultTimeout });
+        _ordo = TestClient.Create(Endpoints);
         _checker = BillingContext.CreateHost(
             options => options.UseNpgsql($"{_postgres.GetConnectionString()};Pooling=false"),
             _ordo

@@ -58,9 +58,7 @@ public sealed class FullDiskTests
             cluster.MountSmallDisk(1, VolumeMebibytes)
         );
         var member = cluster.GetMemberClient(1);
-        await using var client = new OrdoClient(
-            new() { Endpoints = [member.ApiAddress], Timeout = Eventually.DefaultTimeout }
-        );
+        await using var client = TestClient.Create(member.ApiAddress);
         var topic = client.GetTopic("events");
         await topic.CreateAsync(new TopicOptions { Retention = new() { MaxBytes = 40 << 20 } }, cancellation);
         var (data, lastId) = (RandomNumberGenerator.GetBytes(1_000_000), 0L);
@@ -157,9 +155,7 @@ public sealed class FullDiskTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             cluster.MountSmallDisk(1, mebibytes: 300)
         );
-        await using var client = new OrdoClient(
-            new() { Endpoints = [cluster.GetMemberClient(2).ApiAddress], Timeout = Eventually.DefaultTimeout }
-        );
+        await using var client = TestClient.Create(cluster.GetMemberClient(2).ApiAddress);
         await cluster.KillMemberAsync(1);
         var (topic, data) = (client.GetTopic("events"), RandomNumberGenerator.GetBytes(1_000_000));
         for (var count = 0; count < 55; count++)
@@ -264,9 +260,7 @@ public sealed class FullDiskTests
 
     private static async Task NearlyFillFirstSegmentAsync(OrdoServeCluster cluster)
     {
-        await using var client = new OrdoClient(
-            new() { Endpoints = [cluster.GetMemberClient(2).ApiAddress], Timeout = Eventually.DefaultTimeout }
-        );
+        await using var client = TestClient.Create(cluster.GetMemberClient(2).ApiAddress);
 
         // Messages and large nodes would be rejected, because the disk is so small. Each key takes about 220 bytes.
         var sequence = client.GetSequence("filler");

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Json;
-using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -85,9 +84,7 @@ public sealed class MemoryLimitTests
             new Dictionary<string, string> { ["ORDO_QUOTAS__MEMORYBYTES"] = $"{16L << 30}" }
         );
         await cluster.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
-        await using var client = new OrdoClient(
-            new OrdoClientOptions { Endpoints = { $"127.0.0.1:{basePort + 10}" }, Timeout = Eventually.DefaultTimeout }
-        );
+        await using var client = TestClient.Create($"127.0.0.1:{basePort + 10}");
 
         await Eventually.TrueAsync("the quota has grown", async () =>
             (await client.Admin.GetQuotasAsync()).Memory.Bytes > 1 << 30

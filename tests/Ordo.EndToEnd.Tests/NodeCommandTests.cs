@@ -13,7 +13,7 @@ public sealed class NodeCommandTests(SharedMember shared)
     public async Task Nodes_are_created_updated_listed_deleted_and_watched()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        await using var watch = StartWatch(cluster, "/app", "--recursive");
+        await using var watch = cluster.StartOrdo("node", "watch", "/app", "--recursive");
         await watch.WaitForErrorLineAsync(line => line.Contains("Watching", StringComparison.Ordinal));
 
         await AssertOutputAsync(cluster, "ordo node create /app/color blue --parents", "/app/color");
@@ -45,10 +45,17 @@ public sealed class NodeCommandTests(SharedMember shared)
             watch.OutputLines.Select(line => line.Split('\t', 2)[1])
         );
 
-        await using var resumed = StartWatch(cluster, "/app", "--after-position", $"{read["position"]}", "--json");
+        await using var resumed = cluster.StartOrdo(
+            "node",
+            "watch",
+            "/app",
+            "--after-position",
+            $"{read["position"]}",
+            "--json"
+        );
         var change = await resumed.WaitForOutputLineAsync(_ => true);
         Assert.Matches("""^{"changes":\[{"kind":"deleted","path":"/app","position":[0-9]+}\],""", change);
-        await using var lost = StartWatch(cluster, "/app", "--after-position", $"{long.MaxValue}");
+        await using var lost = cluster.StartOrdo("node", "watch", "/app", "--after-position", $"{long.MaxValue}");
         Assert.Matches("^[0-9]+\tmissed\t/app$", await lost.WaitForOutputLineAsync(_ => true));
     }
 
@@ -120,14 +127,6 @@ public sealed class NodeCommandTests(SharedMember shared)
             cluster.WorkingDirectory,
             "/bin/bash",
             ["-c", $"ordo() {{ '{Repository.OrdoExecutablePath}' \"$@\"; }}; {script}"],
-            cluster.ClientEnvironmentVariables
-        );
-
-    private static TestChildProcess StartWatch(OrdoUpCluster cluster, params string[] arguments) =>
-        TestChildProcess.Start(
-            cluster.WorkingDirectory,
-            Repository.OrdoExecutablePath,
-            ["node", "watch", .. arguments],
             cluster.ClientEnvironmentVariables
         );
 }

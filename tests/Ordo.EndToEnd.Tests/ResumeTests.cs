@@ -50,13 +50,7 @@ public sealed class ResumeTests
 
         async Task<T[]> ForEachAsync<T>(List<int> selected, Func<ISequence, Task<T>> call)
         {
-            await using var client = new OrdoClient(
-                new OrdoClientOptions
-                {
-                    Endpoints = [cluster.GetMemberClient(1).ApiAddress],
-                    Timeout = Eventually.DefaultTimeout,
-                }
-            );
+            await using var client = TestClient.Create(cluster.GetMemberClient(1).ApiAddress);
             List<T> results = [];
             foreach (var batch in selected.Chunk(50))
             {

@@ -16,8 +16,8 @@ public sealed class TopicCommandTests(SharedMember shared)
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         await cluster.RunOrdoAndGetOutputAsync("topic", "create", "news");
         var server = cluster.GetMemberClient(1).ApiAddress;
-        await using var reader = StartOrdoCliProcess(cluster, "topic", "watch", "news", "--server", server);
-        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news", "--server", server);
+        await using var reader = cluster.StartOrdo("topic", "watch", "news", "--server", server);
+        await using var writer = cluster.StartOrdo("topic", "publish", "news", "--server", server);
         await writer.WriteInputLineAsync("message 1");
         await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
 
@@ -38,32 +38,9 @@ public sealed class TopicCommandTests(SharedMember shared)
     public async Task Topic_commands_support_offsets_and_retention()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        Assert.Equal(
-            ["1"],
-            await cluster.RunOrdoAndGetOutputAsync(
-                "topic",
-                "publish",
-                "news",
-                "a\tb\u001b",
-                "--key",
-                "k",
-                "--content-type",
-                "text/plain"
-            )
-        );
-        Assert.Equal(
-            ["1"],
-            await cluster.RunOrdoAndGetOutputAsync(
-                "topic",
-                "publish",
-                "news",
-                "a\tb\u001b",
-                "--key",
-                "k",
-                "--content-type",
-                "text/plain"
-            )
-        );
+        string[] publish = ["topic", "publish", "news", "a\tb\u001b", "--key", "k", "--content-type", "text/plain"];
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync(publish));
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync(publish));
         Assert.Equal(
             ["2", "3"],
             (await cluster.RunOrdoWithInputAsync("two\nthree", "topic", "publish", "news")).AssertSuccess()
@@ -121,7 +98,7 @@ public sealed class TopicCommandTests(SharedMember shared)
         var cluster = await shared.GetClusterAsync();
         var topic = SharedMember.CreateUniqueName();
         string topicId;
-        await using (var reader = StartOrdoCliProcess(cluster, "topic", "watch", topic, "--json"))
+        await using (var reader = cluster.StartOrdo("topic", "watch", topic, "--json"))
         {
             await Eventually.TrueAsync("the reader waits", () =>
                 reader.ErrorLines.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
@@ -188,7 +165,7 @@ public sealed class TopicCommandTests(SharedMember shared)
         var cluster = await shared.GetClusterAsync();
         var topic = SharedMember.CreateUniqueName();
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "old");
-        await using var reader = StartOrdoCliProcess(cluster, $"topic watch {topic} --last 0 --limit 2".Split(' '));
+        await using var reader = cluster.StartOrdo($"topic watch {topic} --last 0 --limit 2".Split(' '));
 
         // The reader does not report when it has found the end, so keep publishing.
         await Eventually.TrueAsync("the reader has reached its limit", async () =>
@@ -224,7 +201,7 @@ public sealed class TopicCommandTests(SharedMember shared)
     public async Task Publish_reports_an_unknown_outcome_if_the_member_stops_responding()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news", "--json");
+        await using var writer = cluster.StartOrdo("topic", "publish", "news", "--json");
         await writer.WriteInputLineAsync("first");
         await writer.WaitForOutputLineAsync(_ => true);
 
@@ -234,12 +211,4 @@ public sealed class TopicCommandTests(SharedMember shared)
         Assert.Equal(ExitCodes.OutcomeUnknown, await writer.CloseInputAndWaitAsync());
         Assert.Equal("outcome-unknown", (string?)JsonNode.Parse(writer.ErrorLines[^1])!["kind"]);
     }
-
-    private static TestChildProcess StartOrdoCliProcess(OrdoUpCluster cluster, params string[] arguments) =>
-        TestChildProcess.Start(
-            cluster.WorkingDirectory,
-            Repository.OrdoExecutablePath,
-            arguments,
-            cluster.ClientEnvironmentVariables
-        );
 }

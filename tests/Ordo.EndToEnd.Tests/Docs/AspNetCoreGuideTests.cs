@@ -1,7 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
-using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
@@ -69,7 +68,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
             await http.GetStringAsync("/revenue", Cancellation) == "42"
         );
 
-        await using var admin = new OrdoClient(new() { Endpoints = [endpoint], Timeout = Eventually.DefaultTimeout });
+        await using var admin = TestClient.Create(endpoint);
         await admin.GetSequence("invoices").ClosePeriodAsync("2027", Cancellation);
         var rejected = await PostAsync(http, "/orders/8/invoice?date=2027-01-16", HttpStatusCode.Conflict);
         Assert.Equal("period-closed", (string?)JsonNode.Parse(rejected)!["code"]);

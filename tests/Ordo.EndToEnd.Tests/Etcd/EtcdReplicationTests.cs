@@ -23,13 +23,7 @@ public sealed class EtcdReplicationTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
             etcd.ConfigureAsOrdoBackend(cluster)
         );
-        await using var client = new OrdoClient(
-            new OrdoClientOptions
-            {
-                Endpoints = [.. cluster.MemberClients.Select(member => member.ApiAddress)],
-                Timeout = Eventually.DefaultTimeout,
-            }
-        );
+        await using var client = TestClient.Create(cluster.MemberClients.Select(member => member.ApiAddress));
         var reads = new int[3];
         var sequence = client.GetSequence(SequenceName);
         using var load = new IdLoad([

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests.Locks;
 
@@ -62,9 +61,7 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
     /// <summary>Waits until the lock has these states, such as "holding". The CLI must show them.</summary>
     public async Task WaitForStatesAsync(params string[] states)
     {
-        await using var client = new OrdoClient(
-            new() { Endpoints = servers.Split(','), Timeout = Eventually.DefaultTimeout }
-        );
+        await using var client = TestClient.Create(servers.Split(','));
         await Eventually.TrueAsync($"the lock has the states [{string.Join(", ", states)}]", async () =>
         {
             var state = await client

@@ -1,5 +1,3 @@
-using Ordo.Client;
-
 namespace Ordo.EndToEnd.Tests.Locks;
 
 /// <summary>Uses <c>ordo lock --hold-at-least</c> as cron would on several machines whose clocks differ.</summary>
@@ -25,7 +23,7 @@ public sealed class ScheduledJobTests
         var random = new Random(TestSeed.Get());
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         string[] servers = [.. cluster.MemberClients.Select(member => member.ApiAddress)];
-        await using var client = new OrdoClient(new() { Endpoints = servers, Timeout = Eventually.DefaultTimeout });
+        await using var client = TestClient.Create(servers);
         var (runCount, killCount) = (0, 0);
 
         for (var occurrence = 0; occurrence < OccurrenceCount; occurrence++)

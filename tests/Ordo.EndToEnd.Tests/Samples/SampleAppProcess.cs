@@ -29,6 +29,10 @@ internal sealed class SampleAppProcess : IAsyncDisposable
             )
         );
 
+    /// <summary>Starts the Worker sample as a cluster for other samples. It takes only the first ticket.</summary>
+    public static SampleAppProcess StartWorkerAsCluster(string folder, int apiPort) =>
+        Start("Worker", folder, "--Interval", "1.00:00:00", $"--Ordo:apiPort={apiPort}");
+
     /// <summary>Recreates a sequence so that it starts at the highest possible ID.</summary>
     public static async Task RecreateSequenceWithOneIdLeftAsync(int apiPort, string sequence)
     {

@@ -126,21 +126,10 @@ public sealed class ShopInMemoryTests : IDisposable
             http.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
         });
 
-    private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
-        http.PostAsJsonAsync(
-            "/tenants/acme/orders",
-            new
-            {
-                id = orderId,
-                customer = "Ada",
-                cents = 1250,
-            },
-            TestCancellationToken
-        );
-
     private static async Task<string?> PlaceOrderAndGetInvoiceNumberAsync(HttpClient http, string orderId)
     {
-        using var response = await PostOrderAsync(http, orderId);
+        var order = new Shop.Order(orderId, "Ada", 1250);
+        using var response = await http.PostAsJsonAsync("/tenants/acme/orders", order, TestCancellationToken);
         var text = await response.Content.ReadAsStringAsync(TestCancellationToken);
         Assert.True(response.IsSuccessStatusCode, text);
         return (string?)JsonNode.Parse(text)!["number"];

@@ -128,13 +128,7 @@ public sealed class ShopTests : IDisposable
     public async Task Uses_an_external_cluster_when_endpoints_are_configured()
     {
         var port = TestPortAllocator.AllocateTcp();
-        await using var cluster = SampleAppProcess.Start(
-            "Worker",
-            _folder["cluster"],
-            "--Interval",
-            "1.00:00:00",
-            $"--Ordo:apiPort={port}"
-        );
+        await using var cluster = SampleAppProcess.StartWorkerAsCluster(_folder["cluster"], port);
         await cluster.WaitForOutputLineAsync("ticket 1");
         await using var shop = StartShop($"--ConnectionStrings:ordo=127.0.0.1:{port}");
         using var http = await shop.WaitForUrlAndCreateClientAsync();

@@ -32,13 +32,7 @@ public sealed class WorkerSampleTests : IDisposable
     public async Task Two_workers_on_one_cluster_print_each_ID_once()
     {
         var port = TestPortAllocator.AllocateTcp();
-        await using var cluster = SampleAppProcess.Start(
-            "Worker",
-            _folder["cluster"],
-            "--Interval",
-            "1.00:00:00",
-            $"--Ordo:apiPort={port}"
-        );
+        await using var cluster = SampleAppProcess.StartWorkerAsCluster(_folder["cluster"], port);
         Assert.Equal(1, await cluster.WaitForPrintedNumberAsync("ticket"));
         string[] arguments = ["--Interval", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
         await using var first = SampleAppProcess.Start("Worker", _folder["first"], arguments);
@@ -53,13 +47,7 @@ public sealed class WorkerSampleTests : IDisposable
     public async Task Exits_with_an_error_when_the_sequence_is_exhausted()
     {
         var port = TestPortAllocator.AllocateTcp();
-        await using var cluster = SampleAppProcess.Start(
-            "Worker",
-            _folder["cluster"],
-            "--Interval",
-            "1.00:00:00",
-            $"--Ordo:apiPort={port}"
-        );
+        await using var cluster = SampleAppProcess.StartWorkerAsCluster(_folder["cluster"], port);
         Assert.Equal(1, await cluster.WaitForPrintedNumberAsync("ticket"));
         await SampleAppProcess.RecreateSequenceWithOneIdLeftAsync(port, "tickets");
         await using var worker = SampleAppProcess.Start(

@@ -237,7 +237,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         const string Error = $"Unknown product {Html}";
         var token = TestContext.Current.CancellationToken;
-        await using var client = new OrdoClient(new() { Endpoints = { Address }, Timeout = Eventually.DefaultTimeout });
+        await using var client = TestClient.Create(Address);
         await Cluster.RunOrdoAndGetOutputAsync("topic", "publish", "orders", "order 1", "--header", "tenant=acme");
         await CallAsync("POST topics/orders/messages", "order 2");
         var billing = client.GetTopic("orders").GetConsumer("billing");

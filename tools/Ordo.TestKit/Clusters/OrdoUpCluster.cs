@@ -96,6 +96,10 @@ public sealed class OrdoUpCluster : IAsyncDisposable
             input
         );
 
+    /// <summary>Starts a CLI command against this cluster, and does not wait for it to exit.</summary>
+    public TestChildProcess StartOrdo(params IReadOnlyList<string> arguments) =>
+        TestChildProcess.Start(WorkingDirectory, Repository.OrdoExecutablePath, arguments, ClientEnvironmentVariables);
+
     /// <summary>Waits until a member reports that it is the leader, and returns its ID.</summary>
     public Task<int> WaitForLeaderIdAsync() => MemberHttpClient.WaitForLeaderIdAsync(MemberClients);
 

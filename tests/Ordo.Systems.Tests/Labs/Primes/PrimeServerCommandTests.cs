@@ -51,14 +51,7 @@ public sealed class PrimeServerCommandTests
     public async Task Serves_Python_clients_and_stops_on_Ctrl_C_with_open_connections()
     {
         var address = FreeAddress.Allocate();
-        await using var server = SystemsProcess.Start(
-            Path.GetTempPath(),
-            "primes",
-            "server",
-            $"{address.Port}",
-            "--workers",
-            "2"
-        );
+        await using var server = StartServerWithTwoWorkers(address.Port);
         await server.WaitForOutputLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
         Assert.Equal(
             ["2 is prime", "10 is not prime", "-7 is not prime", "x invalid input", "9223372036854775783 is prime"],
@@ -85,14 +78,7 @@ public sealed class PrimeServerCommandTests
     public async Task Workers_survive_garbage_and_resets_and_an_idle_client_occupies_only_one()
     {
         var address = FreeAddress.Allocate();
-        await using var server = SystemsProcess.Start(
-            Path.GetTempPath(),
-            "primes",
-            "server",
-            $"{address.Port}",
-            "--workers",
-            "2"
-        );
+        await using var server = StartServerWithTwoWorkers(address.Port);
         await server.WaitForOutputLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
         var random = new Random(TestSeed.Get());
         var garbage = new byte[10_000];
@@ -162,6 +148,9 @@ public sealed class PrimeServerCommandTests
 
         Assert.Equal(0, await server.TerminateAndWaitAsync());
     }
+
+    private static TestChildProcess StartServerWithTwoWorkers(int port) =>
+        SystemsProcess.Start(Path.GetTempPath(), "primes", "server", $"{port}", "--workers", "2");
 
     private static Socket ConnectClientSocket(int port)
     {

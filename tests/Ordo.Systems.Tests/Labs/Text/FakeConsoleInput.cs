@@ -22,6 +22,12 @@ internal sealed class FakeConsoleInput : TextReader
         _pendingInputLines.Add(line);
     }
 
+    public Task EnterLineAndWaitAsync(string line)
+    {
+        EnterLine(line);
+        return WaitUntilAllLinesProcessedAsync();
+    }
+
     public void SignalEndOfInput() => _pendingInputLines.CompleteAdding();
 
     /// <summary>Completes when the client has processed all entered lines and tries to read another.</summary>

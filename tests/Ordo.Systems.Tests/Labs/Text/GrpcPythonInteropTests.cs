@@ -66,16 +66,16 @@ public sealed class GrpcPythonInteropTests
         var running = session.RunAsync(TestCancellationToken);
         await using (var first = await StartPythonServerAsync(address))
         {
-            await EnterLineAndWaitAsync(input, "reverse hello wörld");
-            await EnterLineAndWaitAsync(input, "split a b  c");
-            await EnterLineAndWaitAsync(input, "isprime 2 10 5555 14567");
+            await input.EnterLineAndWaitAsync("reverse hello wörld");
+            await input.EnterLineAndWaitAsync("split a b  c");
+            await input.EnterLineAndWaitAsync("isprime 2 10 5555 14567");
             await first.KillAndWaitAsync();
         }
 
-        await EnterLineAndWaitAsync(input, "isprime 3");
+        await input.EnterLineAndWaitAsync("isprime 3");
         await using (await StartPythonServerAsync(address))
         {
-            await EnterLineAndWaitAsync(input, "isprime 3 4");
+            await input.EnterLineAndWaitAsync("isprime 3 4");
         }
 
         input.SignalEndOfInput();
@@ -116,12 +116,6 @@ public sealed class GrpcPythonInteropTests
         var server = StartPythonPeer("server", address);
         await server.WaitForOutputLineAsync(line => line.Contains("listening", StringComparison.Ordinal));
         return server;
-    }
-
-    private static async Task EnterLineAndWaitAsync(FakeConsoleInput input, string line)
-    {
-        input.EnterLine(line);
-        await input.WaitUntilAllLinesProcessedAsync();
     }
 
     private static IEnumerable<string?> GetJsonStringArray(JsonElement results, string name) =>

@@ -102,13 +102,13 @@ public sealed class TextClientTests
         var first = await TextServerFixture.StartAsync();
         using var session = new TextClient(first.Address, input, output, errors.Add, Eventually.DefaultTimeout);
         var running = session.RunAsync(TestCancellationToken);
-        await EnterLineAndWaitAsync(input, "isprime 7");
+        await input.EnterLineAndWaitAsync("isprime 7");
         await first.DisposeAsync();
-        await EnterLineAndWaitAsync(input, "isprime 11");
-        await EnterLineAndWaitAsync(input, "reverse abc");
+        await input.EnterLineAndWaitAsync("isprime 11");
+        await input.EnterLineAndWaitAsync("reverse abc");
         await using (await TextServerFixture.StartAsync(first.Address))
         {
-            await EnterLineAndWaitAsync(input, "isprime 13");
+            await input.EnterLineAndWaitAsync("isprime 13");
         }
 
         input.EnterLine("exit");
@@ -157,12 +157,6 @@ public sealed class TextClientTests
         await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
         input.SignalEndOfInput();
         Assert.Equal(">\nShutting down\n", $"{output}");
-    }
-
-    private static async Task EnterLineAndWaitAsync(FakeConsoleInput input, string line)
-    {
-        input.EnterLine(line);
-        await input.WaitUntilAllLinesProcessedAsync();
     }
 
     private static async Task<string> RunClientExpectingSuccessAsync(HostAndPort server, params string[] lines)
