@@ -6,7 +6,8 @@ namespace Ordo.StateMachine;
 /// <param name="HighestAllowedNumber">The highest number to which one command can raise the counter now.</param>
 public sealed record DistantNumber(string Number, string HighestAllowedNumber) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 39, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 39, static (ref reader) => new DistantNumber(reader.ReadString(), reader.ReadString()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
@@ -15,21 +16,18 @@ public sealed record DistantNumber(string Number, string HighestAllowedNumber) :
         writer.WriteString(Number);
         writer.WriteString(HighestAllowedNumber);
     }
-
-    private static DistantNumber Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.PeriodClosed"/>.</summary>
 /// <param name="ClosedAtMs">When the period was closed, in Unix milliseconds.</param>
 public sealed record ClosedPeriod(long ClosedAtMs) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 33, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 33, static (ref reader) => new ClosedPeriod(reader.ReadVarInt64()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(ClosedAtMs);
-
-    private static ClosedPeriod Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
 /// <summary>The number that a <see cref="VoidNumberCommand"/> has voided, or has found to be void.</summary>
@@ -55,25 +53,23 @@ public sealed record VoidedNumber(long Id, long VoidedAtMs, NumberTemplate Templ
 /// <param name="FromPeriod">The period in which the format begins, or empty if no other format precedes it.</param>
 public sealed record ChangedFormat(string FromPeriod) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 38, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 38, static (ref reader) => new ChangedFormat(reader.ReadString()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteString(FromPeriod);
-
-    private static ChangedFormat Read(ref ByteReader reader) => new(reader.ReadString());
 }
 
 /// <summary>How many periods have lost their entries to a <see cref="TrimRegisterCommand"/>.</summary>
 public sealed record TrimmedRegister(int PeriodCount) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 35, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 35, static (ref reader) => new TrimmedRegister(reader.ReadBoundedVarInt32(int.MaxValue)));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)PeriodCount);
-
-    private static TrimmedRegister Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
 }
 
 /// <summary>The oldest period that prevents a <see cref="TrimRegisterCommand"/>.</summary>
@@ -82,7 +78,8 @@ public sealed record TrimmedRegister(int PeriodCount) : ResultPayload
 /// </param>
 public sealed record RetainedPeriod(string PeriodName, long KeyRetentionEndsAtMs) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 40, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 40, static (ref reader) => new RetainedPeriod(reader.ReadString(), reader.ReadVarInt64()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
@@ -91,8 +88,6 @@ public sealed record RetainedPeriod(string PeriodName, long KeyRetentionEndsAtMs
         writer.WriteString(PeriodName);
         writer.WriteVarInt64(KeyRetentionEndsAtMs);
     }
-
-    private static RetainedPeriod Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadVarInt64());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.NumberTooLong"/>.</summary>
@@ -115,7 +110,8 @@ public sealed record OverlongNumber(string Number, int MaxLength) : ResultPayloa
 /// <summary>The payload of <see cref="CommandStatus.SeriesConflict"/>.</summary>
 public sealed record ConflictingSeries(string Requested, string Existing) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 37, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 37, static (ref reader) => new ConflictingSeries(reader.ReadString(), reader.ReadString()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
@@ -124,6 +120,4 @@ public sealed record ConflictingSeries(string Requested, string Existing) : Resu
         writer.WriteString(Requested);
         writer.WriteString(Existing);
     }
-
-    private static ConflictingSeries Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }

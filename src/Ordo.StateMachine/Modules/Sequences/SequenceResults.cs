@@ -96,7 +96,8 @@ public sealed record DeletedSequence(long? NextId) : ResultPayload
 /// <param name="Exists">False if no sequence has the name, and new names are suspended.</param>
 public sealed record SuspendedSequence(long BackupTimeMs, bool Exists) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 20, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 20, static (ref reader) => new SuspendedSequence(reader.ReadVarInt64(), reader.ReadBool()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
@@ -105,8 +106,6 @@ public sealed record SuspendedSequence(long BackupTimeMs, bool Exists) : ResultP
         writer.WriteVarInt64(BackupTimeMs);
         writer.WriteBool(Exists);
     }
-
-    private static SuspendedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64(), reader.ReadBool());
 }
 
 /// <summary>The next number of a counter before and after an <see cref="AdvanceSequenceCommand"/>.</summary>
@@ -135,20 +134,20 @@ public sealed record ResumeOutcome(bool HasChanged) : ResultPayload
     internal static CommandResult Unchanged =>
         CommandResult.Ok(hasChanged: false, new ResumeOutcome(HasChanged: false));
 
-    internal static ResultDefinition Definition { get; } = new(kind: 22, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 22, static (ref reader) => new ResumeOutcome(reader.ReadBool()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteBool(HasChanged);
-
-    private static ResumeOutcome Read(ref ByteReader reader) => new(reader.ReadBool());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.InvalidNumber"/>.</summary>
 /// <param name="Format">The newest format of the sequence, or an empty string if it has none.</param>
 public sealed record UnrecognizedNumber(string Number, string Format) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 23, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 23, static (ref reader) => new UnrecognizedNumber(reader.ReadString(), reader.ReadString()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
@@ -157,6 +156,4 @@ public sealed record UnrecognizedNumber(string Number, string Format) : ResultPa
         writer.WriteString(Number);
         writer.WriteString(Format);
     }
-
-    private static UnrecognizedNumber Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }

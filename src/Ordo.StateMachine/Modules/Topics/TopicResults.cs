@@ -27,23 +27,21 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
 /// <param name="Offset">The nearest offset that the command would have accepted.</param>
 public sealed record NearestOffset(long Offset) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 49, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 49, static (ref reader) => new NearestOffset(reader.ReadVarInt64()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(Offset);
-
-    private static NearestOffset Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
 /// <summary>The result of a successful <see cref="CreateTopicCommand"/>.</summary>
 public sealed record CreatedTopic(bool AlreadyExisted) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 50, Read);
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 50, static (ref reader) => new CreatedTopic(reader.ReadBool()));
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteBool(AlreadyExisted);
-
-    private static CreatedTopic Read(ref ByteReader reader) => new(reader.ReadBool());
 }
