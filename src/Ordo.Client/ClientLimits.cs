@@ -262,14 +262,6 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckExpectedOffset(long? expectedOffset)
-    {
-        if (expectedOffset is { } offset)
-        {
-            ArgumentOutOfRangeException.ThrowIfLessThan(offset, 1, nameof(expectedOffset));
-        }
-    }
-
     public static void CheckTreeWrite(Google.Protobuf.IMessage request)
     {
         if (request.CalculateSize() is > MaxTreeUpdateBytes and var bytes)

@@ -1,12 +1,14 @@
 using System.Globalization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Riok.Mapperly.Abstractions;
 using V1 = Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
 /// <summary>Converts arguments to requests and their fields. A null leaves its field unset.</summary>
-internal static class RequestMapper
+[Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Source, AllowNullPropertyAssignment = false)]
+internal static partial class RequestMapper
 {
     public static Duration ToProto(this TimeSpan duration) => Duration.FromTimeSpan(duration);
 
@@ -37,14 +39,7 @@ internal static class RequestMapper
             Backup = permissions.Backup,
         };
 
-    public static V1.UserIdentity ToProto(this UserIdentity identity) =>
-        new()
-        {
-            Issuer = identity.Issuer,
-            Audience = identity.Audience,
-            Claim = identity.Claim,
-            Value = identity.Value,
-        };
+    public static partial V1.UserIdentity ToProto(this UserIdentity identity);
 
     public static V1.NodeAclEntry ToProto(this NodeAclEntry entry) =>
         new()
@@ -59,21 +54,10 @@ internal static class RequestMapper
             .Enum.GetValues<V1.AclPermission>()
             .Where(permission => (flags & permission.ToFlag()) != AclPermissions.None);
 
-    public static V1.TopicRetention ToProto(this TopicRetention retention)
-    {
-        var result = new V1.TopicRetention { MaxAge = retention.MaxAge?.ToProto() };
-        if (retention.MaxMessages is { } maxMessages)
-        {
-            result.MaxMessages = maxMessages;
-        }
+    public static partial V1.TopicRetention ToProto(this TopicRetention retention);
 
-        if (retention.MaxBytes is { } maxBytes)
-        {
-            result.MaxBytes = maxBytes;
-        }
-
-        return result;
-    }
+    [MapProperty(nameof(RegisterFilter.OnlyExceptions), nameof(V1.ListEntriesRequest.Exceptions))]
+    public static partial V1.ListEntriesRequest ToRequest(this RegisterFilter filter);
 
     public static V1.CreateNodeRequest ToRequest(this NodeOptions options, string path, ReadOnlyMemory<byte> data) =>
         new()

@@ -279,7 +279,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     private PublishRequest CreatePublishRequest(string? idempotencyKey, long? expectedOffset)
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        ClientLimits.CheckExpectedOffset(expectedOffset);
+
         var request = new PublishRequest
         {
             Name = name,
@@ -292,9 +292,10 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             request.IdempotencyKey = idempotencyKey;
         }
 
-        if (expectedOffset is not null)
+        if (expectedOffset is { } offset)
         {
-            request.ExpectedOffset = expectedOffset.Value;
+            ArgumentOutOfRangeException.ThrowIfLessThan(offset, 1, nameof(expectedOffset));
+            request.ExpectedOffset = offset;
         }
 
         return request;
