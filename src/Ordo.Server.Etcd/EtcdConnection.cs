@@ -432,13 +432,8 @@ internal sealed partial class EtcdConnection : IDisposable
         var tls = new SslClientAuthenticationOptions();
         if (_options.ServerCaFile.Length > 0)
         {
-            var policy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            policy.CustomTrustStore.ImportFromPemFile(_options.ServerCaFile);
-            tls.CertificateChainPolicy = policy;
+            tls.CertificateChainPolicy = PemCertificate.CreateTrustPolicy([]);
+            tls.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(_options.ServerCaFile);
         }
 
         if (_clientCertificate is not null)

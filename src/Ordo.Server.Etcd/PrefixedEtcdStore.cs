@@ -81,14 +81,9 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     public async IAsyncEnumerable<List<EtcdKeyValue>> ListLogKeysAsync(long revision)
     {
         var log = EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix);
-        var request = new RangeRequest
-        {
-            Key = ToFullKey(log.Start),
-            RangeEnd = ToFullKey(log.End),
-            Revision = revision,
-            Limit = MinPageKeys,
-            KeysOnly = true,
-        };
+        var request = CreateRangeOp(log, keysOnly: true).RequestRange;
+        request.Revision = revision;
+        request.Limit = MinPageKeys;
         while (true)
         {
             var page = await ReadPageAsync(request);

@@ -61,13 +61,8 @@ internal sealed record MemberCertificates(
 
     internal X509ChainPolicy CreateChainPolicy()
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(CaCertificates);
+        var policy = PemCertificate.CreateTrustPolicy(CaCertificates);
+        policy.DisableCertificateDownloads = true;
         return policy;
     }
 }
