@@ -22,10 +22,7 @@ internal static class TopicRoutes
             Route(Delete, "/v1/topics/{name}", TopicOperations.Delete),
             Route(Post, "/v1/topics/{name}/expire-keys", TopicOperations.ExpireKeys),
             Route(Post, "/v1/topics/{name}/trim", TopicOperations.Trim),
-            Route(Post, "/v1/topics/{name}/publish", MessageOperations.Publish) with
-            {
-                MaxJsonBytes = MaxBatchBodyBytes,
-            },
+            Route(Post, "/v1/topics/{name}/publish", MessageOperations.Publish, MaxBatchBodyBytes),
             new(Post, "/v1/topics/{name}/messages", MessageOperations.Publish, PublishBodyAsync)
             {
                 Name = "PublishBody",

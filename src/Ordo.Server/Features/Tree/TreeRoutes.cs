@@ -14,9 +14,8 @@ internal static class TreeRoutes
     public static IEnumerable<RestRoute> All =>
         [
             // Clients and proxies may repeat a PUT, which would create a second sequential node.
-            Route(Put, "/v1/nodes/{**path}", TreeOperations.Create) with
+            Route(Put, "/v1/nodes/{**path}", TreeOperations.Create, MaxBodyBytes) with
             {
-                MaxJsonBytes = MaxBodyBytes,
                 OmittedFields = ["sequential"],
             },
             new(Post, "/v1/nodes/{**path}", TreeOperations.Create, CreateSequentialAsync)
@@ -27,23 +26,14 @@ internal static class TreeRoutes
                 OmittedFields = ["sequential"],
             },
             Route(Get, "/v1/nodes/{**path}", TreeOperations.Get),
-            Route(Patch, "/v1/nodes/{**path}", TreeOperations.Update) with
-            {
-                MaxJsonBytes = MaxBodyBytes,
-            },
+            Route(Patch, "/v1/nodes/{**path}", TreeOperations.Update, MaxBodyBytes),
             Route(Delete, "/v1/nodes/{**path}", TreeOperations.Delete),
             // Words such as "children" precede the path, because a node can have any name.
             Route(Get, "/v1/tree/children/{**path}", TreeOperations.ListChildren),
             Route(Get, "/v1/tree/subtree/{**path}", TreeOperations.GetSubtree),
             Route(Get, "/v1/tree/watch/{**path}", TreeOperations.Watch),
-            Route(Put, "/v1/tree/acl/{**path}", TreeOperations.UpdateAcl) with
-            {
-                MaxJsonBytes = MaxBodyBytes,
-            },
-            Route(Post, "/v1/tree/commit", TreeOperations.Commit) with
-            {
-                MaxJsonBytes = MaxBodyBytes,
-            },
+            Route(Put, "/v1/tree/acl/{**path}", TreeOperations.UpdateAcl, MaxBodyBytes),
+            Route(Post, "/v1/tree/commit", TreeOperations.Commit, MaxBodyBytes),
         ];
 
     private static Task CreateSequentialAsync(RestCall call)

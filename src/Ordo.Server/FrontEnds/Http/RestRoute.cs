@@ -53,10 +53,12 @@ internal sealed record RestRoute(string Method, string Pattern, Operation Operat
     public static RestRoute Route<TRequest, TReply>(
         string method,
         string pattern,
-        UnaryOperation<TRequest, TReply> operation
+        UnaryOperation<TRequest, TReply> operation,
+        int? maxJsonBytes = null
     )
         where TRequest : class
-        where TReply : class, IMessage => new(method, pattern, operation, call => call.RunAsync(operation));
+        where TReply : class, IMessage =>
+        new(method, pattern, operation, call => call.RunAsync(operation)) { MaxJsonBytes = maxJsonBytes };
 
     public static RestRoute? Find(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<RestRoute>();
 
