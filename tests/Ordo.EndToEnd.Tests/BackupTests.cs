@@ -365,7 +365,7 @@ public sealed class BackupTests
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         var waiting = Path.Combine(cluster.WorkingDirectory, "waiting");
-        using (DataDirectories.Open(waiting, new MemberId(1)))
+        using (DataDirectories.Open(PosixDisk.CreateDirectory(waiting), waiting, new MemberId(1)))
         {
             (await RestoreAsync(waiting)).AssertFailedWithOneErrorLine(1, "Stop it first");
         }

@@ -231,6 +231,6 @@ internal static class KestrelSetup
         // connection would stay open until the shutdown timeout.
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         await using var stopRegistration = lifetime?.ConnectionClosedRequested.Register(connection.Abort) ?? default;
-        await host.ServePeerAsync(connection);
+        await host.Peers.ServeAsync(connection);
     }
 }

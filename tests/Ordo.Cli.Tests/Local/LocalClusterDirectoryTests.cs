@@ -4,6 +4,7 @@ using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Server.Runtime;
+using Ordo.Storage;
 
 namespace Ordo.Cli.Tests.Local;
 
@@ -53,7 +54,7 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     {
         var survivor = Path.Combine(DataPath, "member-3");
         DataDirectories.InitializeCluster(new Dictionary<int, string> { [3] = survivor });
-        using (var member = DataDirectories.Open(survivor, new MemberId(3)))
+        using (var member = DataDirectories.Open(PosixDisk.CreateDirectory(survivor), survivor, new MemberId(3)))
         {
             member.UpdateIdentity(member.Identity with { HasEverStarted = true });
         }

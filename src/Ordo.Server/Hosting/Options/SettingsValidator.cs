@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Options;
-
 namespace Ordo.Server.Options;
 
 /// <summary>
@@ -7,9 +5,9 @@ namespace Ordo.Server.Options;
 /// </summary>
 /// <remarks>Only the first error is reported, because later ones are often its consequences.</remarks>
 internal sealed class SettingsValidator(SettingScope scope, SettingErrorFormatter errors)
-    : IValidateOptions<OrdoMemberOptions>
 {
-    public ValidateOptionsResult Validate(string? name, OrdoMemberOptions options)
+    /// <exception cref="ConfigurationException">The options are not valid.</exception>
+    public void ThrowIfInvalid(OrdoMemberOptions options)
     {
         var error = CheckEachSetting(options)
             ?? CheckMemberList(options.Members)
@@ -20,13 +18,7 @@ internal sealed class SettingsValidator(SettingScope scope, SettingErrorFormatte
             ?? CheckTlsFiles(options.TlsFiles)
             ?? CheckOptionalFile(SettingKeys.IssuerCa, options.IssuerCaPath)
             ?? CheckOptionalFile(SettingKeys.IssuerTokenFile, options.IssuerTokenPath);
-        return error is null ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(error);
-    }
-
-    /// <exception cref="ConfigurationException">The options are not valid.</exception>
-    public void ThrowIfInvalid(OrdoMemberOptions options)
-    {
-        if (Validate(name: null, options).FailureMessage is { } error)
+        if (error is not null)
         {
             throw new ConfigurationException(error);
         }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
@@ -216,8 +215,6 @@ internal sealed class MemberHost : IAsyncDisposable
             attemptId,
             cancellationToken
         );
-
-    public Task ServePeerAsync(ConnectionContext connection) => Peers.ServeAsync(connection);
 
     /// <summary>
     /// Waits while <see cref="DiskPressure.ShouldDelayMessages"/> is true, but for at most two seconds.

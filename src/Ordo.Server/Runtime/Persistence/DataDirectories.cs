@@ -23,10 +23,6 @@ internal static class DataDirectories
             ? new RocksDbHistoryStore(disk, snapshots, files)
             : SimpleHistoryStore.Open(snapshots, files);
 
-    /// <summary>Locks and opens the directory of a member. Creates the directory if it does not exist.</summary>
-    public static MemberDirectory Open(string path, MemberId member) =>
-        Open(PosixDisk.CreateDirectory(path), path, member);
-
     /// <summary>Locks and opens the directory of a member on any disk. The path is used only in messages.</summary>
     public static MemberDirectory Open(IDisk disk, string path, MemberId member) =>
         MemberDirectory.Open(disk, path, member, SystemEnvironment);
