@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ordo.Systems.Simulator.Shared;
 
 namespace Ordo.Systems.Simulator.Diagrams;
 
