@@ -63,7 +63,7 @@ public sealed class FullDiskTests
         await topic.CreateAsync(new TopicOptions { Retention = new() { MaxBytes = 40 << 20 } }, cancellation);
         var (data, lastId) = (RandomNumberGenerator.GetBytes(1_000_000), 0L);
 
-        for (var count = 0; count < 3 * VolumeMebibytes; count++)
+        for (var count = 0; count < TestRun.ChooseCount(VolumeMebibytes * 5 / 4, 3 * VolumeMebibytes); count++)
         {
             await Eventually.TrueAsync("the message is accepted", async () =>
             {
