@@ -29,7 +29,6 @@ public sealed class FailoverTests
 
     [Fact]
     [Tier(TestTier.Default)]
-    [Part(TestPart.Variants)]
     public async Task Client_library_calls_do_not_fail_when_leaders_are_killed()
     {
         var killCount = TestRun.ChooseCount(usual: 1, exhaustive: 20);
