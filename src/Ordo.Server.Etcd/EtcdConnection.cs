@@ -149,7 +149,7 @@ internal sealed partial class EtcdConnection : IDisposable
             async (server, options) =>
             {
                 using var call = new Lease.LeaseClient(server).LeaseKeepAlive(options);
-                await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
+                await SendAsync(call.RequestStream, new LeaseKeepAliveRequest { ID = lease });
                 await call.RequestStream.CompleteAsync();
                 return (await call.ResponseStream.ReadAllAsync().ToListAsync()).FirstOrDefault()!;
             },
@@ -189,7 +189,7 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             watchStop.Restart(CallTimeout);
             var call = new Watch.WatchClient(server).Watch(options.Headers, cancellationToken: watchStop.Token);
-            await call.RequestStream.WriteAsync(request);
+            await SendAsync(call.RequestStream, request);
             var isOpen = await call.ResponseStream.MoveNext(CancellationToken.None);
             watchStop.Restart(Timeout.InfiniteTimeSpan);
             return isOpen
@@ -226,6 +226,23 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         Array.ForEach(_channels, channel => channel.Dispose());
         _clientCertificate?.Dispose();
+    }
+
+    /// <summary>Writes to a streaming call, and reports each failure as an <see cref="RpcException"/>.</summary>
+    /// <remarks>
+    /// gRPC translates the failures of reads and unary calls, but a write throws the exception of the broken
+    /// connection. The caller would not recognize that as an outage, and would stop the member.
+    /// </remarks>
+    private static async Task SendAsync<T>(IClientStreamWriter<T> stream, T request)
+    {
+        try
+        {
+            await stream.WriteAsync(request);
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, failure.Message, failure));
+        }
     }
 
     private async Task SwitchToServerIfLeaderAsync(ServerSelection from, int server)
