@@ -140,7 +140,13 @@ internal sealed class MemberChannel : IDisposable
         catch (Exception failure)
             when (failure is RpcException or OperationCanceledException or ObjectDisposedException)
         {
-            var wasAborted = failure is not RpcException { StatusCode: not StatusCode.Cancelled };
+            // If a call is canceled just as its response arrives, gRPC can report an internal error for the response
+            // that it has disposed of. Treating that as a broken connection would interrupt all other calls.
+            var wasAborted =
+                failure
+                is not RpcException
+                    or RpcException { StatusCode: StatusCode.Cancelled }
+                    or RpcException { Status.DebugException: ObjectDisposedException };
             var wasCanceled = wasAborted && linkedSource.IsCancellationRequested;
             var error = failure switch
             {

@@ -72,6 +72,23 @@ public sealed class MemberConnectionTests
     }
 
     [Fact]
+    public async Task Canceled_call_whose_response_was_disposed_is_not_a_connection_failure()
+    {
+        using var channel = CreateUnreachableChannel();
+        using var cancellation = new CancellationTokenSource();
+        CallAttempt<Cluster> attempt = async (_, _) =>
+        {
+            await cancellation.CancelAsync();
+            var disposed = new ObjectDisposedException(nameof(HttpContent));
+            throw new RpcException(new Status(StatusCode.Internal, "Error starting gRPC call.", disposed));
+        };
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() =>
+            channel.RunAsync(attempt, TimeSpan.FromMinutes(1), WaitKind.Repeatable, cancellation.Token)
+        );
+    }
+
+    [Fact]
     public async Task Session_quota_error_is_reported_and_keeps_the_connection()
     {
         await using var harness = await ClientHarness.StartAsync();
