@@ -14,14 +14,16 @@ public sealed class GuaranteeTests
     {
         var project = typeof(GuaranteeTests).Assembly;
         var page = File.ReadAllText(Repository.GetFullPath("docs/reference/guarantees.md"));
-        var link = $@"\[`(?<test>\w+)`\]\(\.\./\.\./tests/{project.GetName().Name}/";
-        var cited = Regex.Matches(page, link, RegexOptions.ExplicitCapture, TimeSpan.FromMinutes(1));
+        var link = $@"\[(?<text>[^\]]+)\]\(\.\./\.\./tests/{project.GetName().Name}/(\w+/)*(?<class>\w+)";
+        var cited = Regex
+            .Matches(page, link, RegexOptions.ExplicitCapture, TimeSpan.FromMinutes(1))
+            .Select(match => $"{match.Groups["class"]}.{match.Groups["text"].Value.Trim('`')}");
         var inCi =
             from type in project.GetExportedTypes()
             from method in type.GetMethods()
             where TestRun.RunsInCi(type, method)
-            select method.Name;
+            select $"{(type.DeclaringType ?? type).Name}.{method.Name}";
 
-        Assert.Empty(cited.Select(match => match.Groups["test"].Value).Except(inCi));
+        Assert.Empty(cited.Except(inCi));
     }
 }

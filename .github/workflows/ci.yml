@@ -38,3 +38,10 @@ jobs:
           global-json-file: global.json
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: |
+            artifacts/test.log
+            artifacts/faults

@@ -231,7 +231,8 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>Writes to a streaming call, and reports each failure as an <see cref="RpcException"/>.</summary>
     /// <remarks>
     /// gRPC translates the failures of reads and unary calls, but a write throws the exception of the broken
-    /// connection. The caller would not recognize that as an outage, and would stop the member.
+    /// connection. If the server has already ended the call, the write can also fail with the status OK. The caller
+    /// would recognize neither as an outage, and would stop the member.
     /// </remarks>
     private static async Task SendAsync<T>(IClientStreamWriter<T> stream, T request)
     {
@@ -239,7 +240,7 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             await stream.WriteAsync(request);
         }
-        catch (Exception failure) when (failure is not RpcException)
+        catch (Exception failure) when (failure is not RpcException { StatusCode: not StatusCode.OK })
         {
             throw new RpcException(new Status(StatusCode.Unavailable, failure.Message, failure));
         }

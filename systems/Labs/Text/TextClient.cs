@@ -183,7 +183,7 @@ internal sealed class TextClient(
 
             await requests.CompleteAsync();
         }
-        catch (Exception failure) when (failure is RpcException or InvalidOperationException)
+        catch (Exception failure) when (failure is RpcException or InvalidOperationException or IOException)
         {
             // The gRPC call has already ended. The code that reads the responses reports the call's status.
         }
