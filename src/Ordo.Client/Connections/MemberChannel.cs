@@ -143,10 +143,9 @@ internal sealed class MemberChannel : IDisposable
             // If a call is canceled just as its response arrives, gRPC can report an internal error for the response
             // that it has disposed of. Treating that as a broken connection would interrupt all other calls.
             var wasAborted =
-                failure
-                is not RpcException
-                    or RpcException { StatusCode: StatusCode.Cancelled }
-                    or RpcException { Status.DebugException: ObjectDisposedException };
+                failure is not RpcException rpcError
+                || rpcError.StatusCode == StatusCode.Cancelled
+                || rpcError.Status.DebugException is ObjectDisposedException;
             var wasCanceled = wasAborted && linkedSource.IsCancellationRequested;
             var error = failure switch
             {
