@@ -41,7 +41,7 @@ internal static class ServerProcess
         // Keep threads for the event loop and network I/O, even while all workers are busy.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
         ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 2), ioThreads);
-        NativeAllocator.ReleaseLargeBuffersWhenFreed();
+        await using var trimTimer = NativeAllocator.StartReleasingFreedMemory(options.Clock);
 
         // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         if (await ServeAsync(options, onListening, stop) is not var (reason, exitCode))

@@ -50,7 +50,7 @@ public sealed class EtcdConnectionTests
         {
             var stream = connection.GetStream();
             await stream.WriteAsync(emptySettingsFrame, cancellationToken);
-            await stream.ReadAtLeastAsync(new byte[60_000], 60_000, throwOnEndOfStream: false, cancellationToken);
+            await stream.ReadExactlyAsync(new byte[60_000], cancellationToken);
         }
 
         Assert.Empty(await responses);
