@@ -22,7 +22,8 @@ public sealed class GuaranteeTests
             from type in project.GetExportedTypes()
             from method in type.GetMethods()
             where TestRun.RunsInCi(type, method)
-            select $"{(type.DeclaringType ?? type).Name}.{method.Name}";
+            let owner = method.DeclaringType!
+            select $"{(owner.DeclaringType ?? owner).Name}.{method.Name}";
 
         Assert.Empty(cited.Except(inCi));
     }
