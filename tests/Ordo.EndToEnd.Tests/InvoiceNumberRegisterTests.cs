@@ -135,6 +135,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         [
             create,
             issue,
+            $"seq close {name} 2026",
             $"seq delete {name} --purge --yes",
             create,
             issue,

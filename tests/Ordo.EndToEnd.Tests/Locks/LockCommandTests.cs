@@ -177,7 +177,7 @@ public sealed class LockCommandTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Holder_counts_against_the_lease_and_lock_quotas()
+    public async Task Lease_and_lock_of_a_holder_count_against_the_memory_budget()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         var cli = new LockCli(cluster);
@@ -185,8 +185,8 @@ public sealed class LockCommandTests(SharedMember shared)
         await ReadNumberAsync(holder);
 
         var quotas = await cli.ReadTableAsync("cluster", "quotas");
-        Assert.Contains(quotas, row => row is ["(cluster)", "leases", "1", ..]);
-        Assert.Contains(quotas, row => row is ["(cluster)", "locks", "1", ..]);
+        Assert.Contains(quotas, row => row is ["for", "leases", not "0.0", ..]);
+        Assert.Contains(quotas, row => row is ["for", "locks", not "0.0", ..]);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await admin.GoToAsync("overview");
         await admin.ShowsAsync("Healthy");
         await admin.ShowsAsync(warning);
-        await admin.ShowsAsync("topics 80 of 10,000");
+        await admin.ShowsAsync("Budgets");
         await admin.AssertAccessibleAsync();
     }
 
@@ -143,8 +143,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await shop.GoToAsync("topics");
         await shop.ListsAsync("a.one", "shop.one");
         await shop.RunAsync("Publish", ("Topic name", "shop.two"));
-        await admin.Rows.Filter(new() { HasText = "shop" }).Locator("summary").ClickAsync();
-        await admin.ShowsAsync("topics 1 of 1,000");
+        await Expect(admin.Rows.Filter(new() { HasText = "shop" })).ToContainTextAsync("10%");
         await admin.AssertAccessibleAsync();
         await admin.RunAsync("Delete shop", ("confirm", "shop"));
         await shop.ShowsAsync("Sign in");
