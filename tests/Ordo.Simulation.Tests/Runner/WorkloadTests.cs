@@ -190,8 +190,12 @@ public sealed class WorkloadTests
                 );
                 generator.RecordOpenedSession(command, result);
                 snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
-                uniquenessChecker.OnCommandApplied(execution);
-                keyChecker.OnCommandApplied(execution, state.ClusterTimeMs);
+                foreach (var request in execution.SplitGroup().Prepend(execution))
+                {
+                    uniquenessChecker.OnCommandApplied(request);
+                    keyChecker.OnCommandApplied(request, state.ClusterTimeMs);
+                }
+
                 AuditChecker.OnCommandApplied(execution, auditBefore, AuditChecker.Observe(command, state));
                 BudgetChecker.OnCommandApplied(
                     execution,
