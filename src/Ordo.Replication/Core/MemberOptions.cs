@@ -73,7 +73,8 @@ public sealed record MemberOptions
     /// The upper limit for the old log entries that are kept for peers that lag behind. The actual limit grows with the
     /// state, up to this value. See <see cref="LogRetention"/>.
     /// </summary>
-    public long MaxRetainedLogBytes { get; init; } = 8L << 30;
+    /// <remarks>The simulator raises this limit while the member runs.</remarks>
+    public long MaxRetainedLogBytes { get; set; } = 8L << 30;
 
     /// <summary>
     /// The free disk space that the member reserves for the growth of its log, which is four snapshot intervals. See

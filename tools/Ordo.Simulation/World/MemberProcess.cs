@@ -68,6 +68,9 @@ internal sealed class MemberProcess
     /// <summary>The member, or null until <see cref="LifecycleMachine"/> has started it.</summary>
     public Member? Member { get; private set; }
 
+    /// <summary>The options with which <see cref="Member"/> runs.</summary>
+    public MemberOptions? MemberOptions { get; private set; }
+
     /// <summary>
     /// Whether the process has received SIGTERM. A paused process receives the signal only after resuming.
     /// </summary>
@@ -504,8 +507,12 @@ internal sealed class MemberProcess
         }
 
         _world.Observer.OnMemberRecovered(this, storage.RecoveredState);
-        var options = _world.Profile.CreateMemberOptions(identity) with { LogBackend = _world.LogBackendFactory };
-        Member = new Member(options, storage.RecoveredState, _random.NextUInt64(), CurrentStepTime);
+        MemberOptions = _world.Profile.CreateMemberOptions(identity) with
+        {
+            LogBackend = _world.LogBackendFactory,
+            MaxRetainedLogBytes = _world.MaxRetainedLogBytes,
+        };
+        Member = new Member(MemberOptions, storage.RecoveredState, _random.NextUInt64(), CurrentStepTime);
         _eventChecker.OnStateLoaded(Member.State.Position);
         _backendDriver = _world.ExternalLogBackend?.StartDriver(this, storage.RecoveredState);
         var log = Member.LogBackend.Status;

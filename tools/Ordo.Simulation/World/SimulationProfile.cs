@@ -33,7 +33,9 @@ internal sealed record SimulationProfile
     /// <summary>A member takes a snapshot each time it has applied this many bytes of log entries or history.</summary>
     public required long SnapshotIntervalBytes { get; init; }
 
-    /// <summary>The limit of the log that is retained for lagging members. A low one causes many transfers.</summary>
+    /// <summary>
+    /// The limit of the log that is retained for lagging members until the faults end. A low one causes many transfers.
+    /// </summary>
     public required long MaxRetainedLogBytes { get; init; }
 
     /// <summary>
@@ -207,7 +209,6 @@ internal sealed record SimulationProfile
             InitialConfiguration = identity.Configuration!,
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             ScaleSnapshotIntervalWithStateSize = false,
-            MaxRetainedLogBytes = MaxRetainedLogBytes,
             SnapshotCallTimeout = 4 * MinElectionTimeout,
             MaxPendingCommands = MaxPendingCommands,
             MaxWorkPerStep = MaxWorkPerStep,

@@ -30,6 +30,7 @@ internal sealed partial class SimulationWorld
     private readonly List<SimulatedClient> _clients = [];
     private readonly List<Action> _finalChecks = [];
     private long _lastAttemptId;
+    private bool _hasLowRetentionLimitEnded;
 
     public SimulationWorld(ulong seed, string? theme = null, TextWriter? trace = null)
         : this(seed, SimulationProfile.CreateRandom(CreateNamedRandom(seed, "profile"), theme), trace) { }
@@ -130,6 +131,9 @@ internal sealed partial class SimulationWorld
     /// <summary>The time after which clients start no new requests.</summary>
     public Instant ClientsStopAt { get; private set; } = Instant.DistantFuture;
 
+    /// <summary>The current value of <see cref="MemberOptions.MaxRetainedLogBytes"/> for all members.</summary>
+    public long MaxRetainedLogBytes => _hasLowRetentionLimitEnded ? long.MaxValue : Profile.MaxRetainedLogBytes;
+
     public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
 
     /// <summary>
@@ -189,6 +193,7 @@ internal sealed partial class SimulationWorld
         RunUntil(FaultsEndAt);
         Trace.WriteLine($"QUIET: all faults end");
         FaultScheduler.HealAll();
+        EndLowRetentionLimit();
         Checkers.ClusterTimeChecker.SetFaultsEndTime(EventQueue.Now + TimeSpan.FromSeconds(2));
         RunUntil(DiskHangStartsAt);
         WaitUntilReplacedMembersAreVoters();
@@ -315,6 +320,20 @@ internal sealed partial class SimulationWorld
     public void RunUntil(Instant instant)
     {
         while (EventQueue.RunNext(instant)) { }
+    }
+
+    /// <summary>
+    /// Lets the members retain as much log as real ones do. The profile's limit can be less than the log between two
+    /// snapshots. A transfer that outlasts one interval then starts again for as long as the clients write. Such a
+    /// limit is a fault, so it must end before progress is required.
+    /// </summary>
+    private void EndLowRetentionLimit()
+    {
+        _hasLowRetentionLimitEnded = true;
+        foreach (var host in Hosts)
+        {
+            host.Process?.MemberOptions?.MaxRetainedLogBytes = MaxRetainedLogBytes;
+        }
     }
 
     /// <summary>
