@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "26edda286a77299bda9b01a21dcabe5e82fb8583";
+    private const string BaselineCommit = "8a98a4a312d72d1502f7528e655b13bd8341dc79";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
