@@ -28,6 +28,7 @@ public sealed class TreeSnapshotTests
         ["truncated node"] = [Encode(Node)[..^1]],
         ["invalid path"] = [Encode(Node with { Path = "/.." })],
         ["duplicate node"] = [Encode(Node), Encode(Node)],
+        ["duplicate ephemeral node"] = [Encode(Ephemeral), Encode(Ephemeral)],
         ["descending nodes"] = [Encode(Child), Encode(Node)],
         ["ephemeral parent"] = [Encode(Ephemeral), Encode(Child), EncodeStatistics("/a")],
         ["unknown lifetime"] = [Encode(Node with { Lifetime = (NodeLifetime)4 })],

@@ -128,12 +128,17 @@ internal sealed class TreeDraft(RecordTracker tracker)
     }
 
     /// <summary>Counts and indexes a node from a snapshot. The caller inserts all records at once, later.</summary>
-    /// <returns>The node's record.</returns>
-    public byte[] Load(TreeNode node)
-    {
-        var record = Encode(node);
+    /// <param name="node">A node whose path has not been loaded yet.</param>
+    /// <param name="record">The result of <see cref="Encode"/> for this node.</param>
+    public void Load(TreeNode node, byte[] record) =>
         Store(previous: null, node, record, Tree.NodeRecords, replaced: null);
-        return record;
+
+    /// <summary>Returns the record of a node.</summary>
+    public byte[] Encode(TreeNode node)
+    {
+        _scratch.Clear();
+        node.WriteTo(_scratch);
+        return _scratch.ToArray();
     }
 
     /// <summary>Adds or replaces the child statistics of a node.</summary>
@@ -193,13 +198,6 @@ internal sealed class TreeDraft(RecordTracker tracker)
         const int maxIdleCapacity = 32;
         cache.Clear();
         cache.TrimExcess(maxIdleCapacity);
-    }
-
-    private byte[] Encode(TreeNode node)
-    {
-        _scratch.Clear();
-        node.WriteTo(_scratch);
-        return _scratch.ToArray();
     }
 
     private void Store(TreeNode? previous, TreeNode node, byte[] record, SortedRecords nodeRecords, byte[]? replaced)

@@ -160,16 +160,22 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             return false;
         }
 
-        _draft.Begin(_committed);
-        var encoded = _draft.Load(node);
+        // The node is encoded again, because the bytes then differ if a field was malformed. The order also rules out a
+        // repeated path, which the index of ephemeral nodes must never receive.
+        var encoded = _draft.Encode(node);
         var isInOrder = _loadedRecords is [.., var last]
             ? SortedRecords.GetKey(last).SequenceCompareTo(SortedRecords.GetKey(encoded)) < 0
             : _committed.NodeCount == 0;
+        if (!isInOrder || !record.SequenceEqual(encoded))
+        {
+            return false;
+        }
+
+        _draft.Begin(_committed);
+        _draft.Load(node, encoded);
         _loadedRecords.Add(encoded);
         Commit();
-
-        // The draft has encoded the record again. The bytes differ if a field was malformed.
-        return isInOrder && record.SequenceEqual(encoded);
+        return true;
     }
 
     private bool TryLoadChildren(string path, ChildStatistics children, ReadOnlySpan<byte> record)
