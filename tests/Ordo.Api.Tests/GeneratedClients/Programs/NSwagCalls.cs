@@ -25,7 +25,7 @@ async Task CallClusterAsync()
     var member = Assert.Single((await api.GetClusterAsync()).Members);
     Assert.Equal(MemberRole.Leader, member.Role);
     Assert.Equal(member.Id, (await api.TransferLeaderAsync(new() { MemberId = member.Id })).Leader);
-    Assert.Contains((await api.GetQuotasAsync(ReadLevel.Local)).Kinds, kind => kind.Name == "sequences");
+    Assert.True((await api.GetQuotasAsync(ReadLevel.Local)).Disk.Bytes > 0);
     var settings = await api.GetSettingsAsync();
     await api.UpdateSettingsAsync(null, null, null, new() { AutoCreateSequences = settings.AutoCreateSequences });
     Assert.NotEmpty(Read(await api.BackupAsync(null, null)));
