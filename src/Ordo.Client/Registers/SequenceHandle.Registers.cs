@@ -1,3 +1,4 @@
+using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -18,7 +19,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count: 1, idempotencyKey, reference),
-            static (reply, index) => ((NextResponse)reply).ToNumber(index ?? 0),
+            RequestMerger.ReadNumber,
             static number => number.Id,
             cancellationToken
         );
@@ -32,7 +33,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count, idempotencyKey, reference),
-            static (reply, _) => ((NextResponse)reply).ToNumbers(),
+            RequestMerger.ReadNumbers,
             static numbers => numbers[0].Id,
             cancellationToken
         );

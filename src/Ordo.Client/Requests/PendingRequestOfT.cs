@@ -6,6 +6,10 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Requests;
 
 /// <summary>Extracts the result of one call from a successful reply.</summary>
+/// <remarks>
+/// The reply to a merged call also has the numbers of other callers. A reader that ignores the index would hand those
+/// out a second time. Every call for one number or one message can be merged, even if its method accepts a count.
+/// </remarks>
 /// <param name="indexInGroup">Which part of the reply belongs to the call, or null if the call was not merged.</param>
 internal delegate TResult ResultReader<out TResult>(IMessage reply, int? indexInGroup);
 

@@ -87,6 +87,14 @@ internal static class RequestMerger
     }
 
     /// <inheritdoc cref="ResultReader{TResult}"/>
+    public static DocumentNumber ReadNumber(IMessage reply, int? indexInGroup) =>
+        ((NextResponse)reply).ToNumber(indexInGroup ?? 0);
+
+    /// <inheritdoc cref="ResultReader{TResult}"/>
+    public static IReadOnlyList<DocumentNumber> ReadNumbers(IMessage reply, int? indexInGroup) =>
+        indexInGroup is null ? ((NextResponse)reply).ToNumbers() : [ReadNumber(reply, indexInGroup)];
+
+    /// <inheritdoc cref="ResultReader{TResult}"/>
     public static OffsetRange ReadOffsets(IMessage reply, int? indexInGroup)
     {
         var published = (PublishResponse)reply;

@@ -84,6 +84,31 @@ public sealed class MergingContractTests : IAsyncLifetime
         }
     }
 
+    /// <summary>A call for a range or a list is merged too if its count is 1.</summary>
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Each_call_for_a_range_or_list_of_one_gets_only_its_own_number(Transport transport)
+    {
+        const int CallCount = 200;
+        var client = _clients.GetClient(transport);
+        var (orders, invoices) = (client.GetSequence("orders"), client.GetSequence("invoices"));
+        await invoices.CreateAsync(new SequenceOptions { Format = "INV-{id}" });
+        var date = new DateOnly(2026, 6, 1);
+        var ids = Enumerable.Range(1, CallCount).Select(id => (long)id).ToList();
+
+        var ranges = await Task.WhenAll(ids.Select(id => orders.NextRangeAsync(1, GetKey(id)).AsTask()));
+        var lists = await Task.WhenAll(ids.Select(id => invoices.NextNumbersAsync(date, 1, GetKey(id)).AsTask()));
+
+        Assert.Equal(ids.Select(id => (id, id)), ranges.Select(range => (range.First, range.Last)));
+        Assert.Equal(
+            ids.Select(id => (id, $"INV-{id}")),
+            lists.Select(list => Assert.Single(list)).Select(number => (number.Id, number.Number))
+        );
+
+        // Calls with and without keys form different groups.
+        static string? GetKey(long id) => id <= CallCount / 2 ? $"{id}" : null;
+    }
+
     [Theory]
     [ClassData(typeof(AllTransports))]
     public async Task Each_key_of_an_unknown_sequence_is_rejected(Transport transport)
