@@ -91,10 +91,10 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
             return workload.Operation switch
             {
                 Operation.KeyedId when workload.Clients > 1 => keys => NextIdsWithEarlyUnlockAsync(connection, keys),
-                Operation.KeyedId => keys => NextIdsAsync(connection, keys.Length, NextIds, keys),
-                Operation.PlainId => keys => NextIdsAsync(connection, keys.Length, Increment, keys.Length),
+                Operation.KeyedId => keys => NextIdsAsync(connection, keys.Length, NextIds, [keys]),
+                Operation.PlainId => keys => NextIdsAsync(connection, keys.Length, Increment, [keys.Length]),
                 Operation.DocumentNumber => keys =>
-                    NextIdsAsync(connection, keys.Length, NextDocumentNumbers, keys, Workload.DocumentDate),
+                    NextIdsAsync(connection, keys.Length, NextDocumentNumbers, [keys, Workload.DocumentDate]),
                 Operation.Publish => keys => PublishAsync(connection, keys.Length),
                 _ => keys => LockAsync(connection, keys),
             };
@@ -105,7 +105,7 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
         NpgsqlConnection connection,
         int count,
         string statement,
-        params object[] arguments
+        object[] arguments
     )
     {
         await using var command = CreateCommand(connection, statement, arguments);
