@@ -128,11 +128,12 @@ public sealed partial class DocumentedCommandsTests
             .Select(command => command.Replace($"{BenchmarksCommandPrefix} ", "", StringComparison.Ordinal))
             .First(command => command.StartsWith(name, StringComparison.Ordinal))
             .Split(' ');
+        string[] dataOption = name == "volume" ? [] : ["--data", "."]; // That benchmark mounts its own volumes.
         using var folder = new TemporaryFolder();
         await using var benchmark = TestChildProcess.Start(
             folder.Path,
             Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
-            [.. documented, .. options.Split(' '), "--data", "."]
+            [.. documented, .. options.Split(' '), .. dataOption]
         );
 
         var exitCode = await benchmark.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
