@@ -83,7 +83,7 @@ internal static class RequestMerger
         }
 
         var id = ids.First + (index * ids.Step);
-        return new IdRange(id, id, ids.Step);
+        return ids with { First = id, Last = id };
     }
 
     /// <inheritdoc cref="ResultReader{TResult}"/>
@@ -97,10 +97,8 @@ internal static class RequestMerger
     /// <inheritdoc cref="ResultReader{TResult}"/>
     public static OffsetRange ReadOffsets(IMessage reply, int? indexInGroup)
     {
-        var published = (PublishResponse)reply;
-        return published.First + indexInGroup is { } offset
-            ? new OffsetRange(offset, offset)
-            : published.ToOffsetRange();
+        var offsets = ((PublishResponse)reply).ToOffsetRange();
+        return offsets.First + indexInGroup is { } offset ? offsets with { First = offset, Last = offset } : offsets;
     }
 
     public static IMessage Merge(List<IMessage> payloads)

@@ -111,6 +111,22 @@ public sealed class MergingContractTests : IAsyncLifetime
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Each_range_says_whether_it_was_replayed_and_when_its_key_expires(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        var calls = Enumerable
+            .Range(0, 200)
+            .Select(index => (Key: $"{index / 2}", IsRepeated: index % 2 == 1))
+            .ToList();
+
+        var ranges = await Task.WhenAll(calls.Select(call => orders.NextRangeAsync(1, call.Key).AsTask()));
+
+        Assert.Equal(calls.Select(call => call.IsRepeated), ranges.Select(range => range.Replayed));
+        Assert.All(ranges, range => Assert.NotNull(range.KeyRetentionEndsAt));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Each_key_of_an_unknown_sequence_is_rejected(Transport transport)
     {
         var orders = _clients.GetClient(transport).GetSequence("orders", mustExist: true);
