@@ -8,7 +8,8 @@ namespace Ordo.Client.Requests;
 /// <summary>Extracts the result of one call from a successful reply.</summary>
 /// <remarks>
 /// The reply to a merged call also has the numbers of other callers. A reader that ignores the index would hand those
-/// out a second time. Every call for one number or one message can be merged, even if its method accepts a count.
+/// out a second time. A call for one number can be merged even if its method accepts a count, so every reader of
+/// numbers must use the index.
 /// </remarks>
 /// <param name="indexInGroup">Which part of the reply belongs to the call, or null if the call was not merged.</param>
 internal delegate TResult ResultReader<out TResult>(IMessage reply, int? indexInGroup);
