@@ -6,7 +6,7 @@ public sealed class VersionTests
     public async Task Build_from_source_reports_the_newest_version_of_the_changelog()
     {
         var heading = File.ReadLines(Repository.GetFullPath("CHANGELOG.md"))
-            .First(line => line.StartsWith("## ", StringComparison.Ordinal));
+            .First(line => line.StartsWith("## ", StringComparison.Ordinal) && line != "## Unreleased");
 
         var version = Assert.Single((await TestChildProcess.RunOrdoAsync("/", "--version")).AssertSuccess());
 
