@@ -117,7 +117,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             "A-2\nB-1\nB-2\n",
             TestCancellationToken
         );
-        var check = await cluster.RunOrdoAsync("seq", "check", sequence, "--issued", $"{sequence}-issued.csv");
+        var check = await cluster.RunOrdoAsync("seq", "check", sequence, "--used", $"{sequence}-issued.csv");
         Assert.Matches(@"description\nB-2 +in use, but not in the register$", string.Join('\n', check.OutputLines));
 
         async Task<string> RunAsync(string command) =>
@@ -313,7 +313,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
                 "seq",
                 "check",
                 "invoices",
-                "--issued",
+                "--used",
                 "issued.csv",
                 "--server",
                 server

@@ -20,7 +20,6 @@ internal static partial class SeqCheckCommand
             "The numbers in use: one per line, rows of sequence,number, or CSV whose header names the column number. "
                 + "Use - for standard input."
         );
-        used.Aliases.Add("--issued");
         used.Required = true;
         var period = CommonOptions.Text("--period", "PERIOD", "Compare only the numbers of one period, such as 2026.");
         var command = new CliCommand(
