@@ -6,7 +6,7 @@ public static class OrdoModules
     /// <summary>
     /// The highest feature level that this build supports. Members exchange their levels when they connect.
     /// </summary>
-    public const int MaxFeatureLevel = FeatureLevel.Initial;
+    public const int MaxFeatureLevel = FeatureLevel.Second;
 
     /// <summary>The modules that Ordo uses in production.</summary>
     public static ModuleSet Default { get; } = new(MaxFeatureLevel, CreateModules);

@@ -166,6 +166,11 @@ internal static class ClusterCommand
         }
 
         table.WriteToConsole();
+        if (cluster.FeatureLevelDetail is { } obstacle)
+        {
+            Console.Out.WriteLine($"The cluster is at feature level {cluster.FeatureLevel}. {obstacle}");
+        }
+
         Console.Out.WriteLine(HealthCommand.ToLine(cluster.Health, cluster.HealthDetail));
         foreach (var warning in ClusterWarnings.Find(cluster))
         {

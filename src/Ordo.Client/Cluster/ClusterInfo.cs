@@ -52,6 +52,15 @@ public sealed record ClusterInfo
 
     /// <summary>Explains <see cref="Health"/>, and names each member that has a problem.</summary>
     public string HealthDetail { get; init; } = "";
+
+    /// <summary>
+    /// The version of the rules that the cluster follows, or null if the member did not report it. An upgrade can be
+    /// undone only until the level rises.
+    /// </summary>
+    public int? FeatureLevel { get; init; }
+
+    /// <summary>Names the member that keeps the cluster from rising to a higher feature level, or is null.</summary>
+    public string? FeatureLevelDetail { get; init; }
 }
 
 /// <summary>The health of a cluster, as one member sees it.</summary>

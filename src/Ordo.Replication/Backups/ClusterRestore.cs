@@ -42,6 +42,12 @@ public static class ClusterRestore
             RequiresPeerTls = isSecure,
             LogBackendName = logBackend?.Name ?? ClusterConfiguration.DefaultLogBackendName,
         };
+        if (state.ClusterFeatureLevel < configuration.InitialFeatureLevel)
+        {
+            var raise = new RaiseFeatureLevelCommand(configuration.InitialFeatureLevel);
+            state.ApplyDuringRestore(raise, now.ToUnixTimeMilliseconds());
+        }
+
         var members = new ByteWriter();
         ClusterConfigurationCodec.WriteLogEntry(members, configuration);
         state.PrepareForRestoredCluster(

@@ -43,11 +43,7 @@ public static class MemberRecovery
             disk,
             new StorageIdentity(configuration.ClusterId, identity.Member)
         );
-        var state = MemberStorage.LoadLatestState(
-            snapshots,
-            modules ?? OrdoModules.Default,
-            configuration.AdminTokenHash
-        );
+        var state = MemberStorage.LoadLatestState(snapshots, modules ?? OrdoModules.Default, configuration);
         var historyFiles = snapshots.Latest?.HistoryFiles ?? [];
         target.CopyFiles(historyFiles, snapshots.Read, onProgress);
         target.AttachHistory(state, historyFiles);

@@ -56,6 +56,12 @@ public sealed record LocalMemberInfo
     /// <summary>The latest cluster configuration that this member has applied.</summary>
     public required ClusterConfiguration Configuration { get; init; }
 
+    /// <summary>The feature level of the state that this member has applied.</summary>
+    public int FeatureLevel { get; init; }
+
+    /// <summary>What keeps the cluster below this member's highest feature level, or null.</summary>
+    public string? FeatureLevelObstacle { get; init; }
+
     /// <summary>The latest status from each peer, and when it was received.</summary>
     public IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; } =
         new Dictionary<MemberId, (MemberStatus, Instant)>();

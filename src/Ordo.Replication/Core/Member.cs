@@ -44,6 +44,7 @@ public sealed class Member
     private readonly HealthMonitor _health;
     private readonly RequestAdmission _requests;
     private readonly CapacityMonitor _budgets;
+    private readonly FeatureLevelProposer _featureLevel;
     private readonly HistoryRepair _repair;
     private readonly LogApplier _applier;
     private readonly StatusReporter _status;
@@ -76,6 +77,7 @@ public sealed class Member
         _health = new(_applied, LogBackend, _snapshots, _cluster.Peers);
         _requests = new(_step, _applied, _health, _cluster, _disk, _proposals, _reads);
         _budgets = new(_step, _applied, _health, _cluster, _requests);
+        _featureLevel = new(_step, _applied, _health, _cluster, _requests);
         _repair = new(_step, _applied, LogBackend, _cluster, _snapshots, _requests);
         _applier = new(_step, _applied, LogBackend, _proposals, _cluster, _disk, _snapshots, _logReleaser, _repair);
         _status = new(_step, _applied, LogBackend, _health, _cluster, _disk, _snapshots, _fetcher);
@@ -170,9 +172,10 @@ public sealed class Member
             _repair.OnDamageFound(damageFoundByRead);
         }
 
-        // Propose the memory and disk budgets before handling the inputs. They then precede this member's first client
-        // command in the log, so that command is already checked against them.
+        // Propose the budgets and the feature level before handling the inputs. They then precede this member's next
+        // client command in the log, so they already apply to that command.
         _budgets.ProposeIfNeeded();
+        _featureLevel.ProposeIfNeeded();
         foreach (var input in inputs)
         {
             HandleInput(input);

@@ -18,6 +18,9 @@ public sealed record MemberOptions
 
     public ILogBackendFactory LogBackend { get; init; } = RaftLogBackendFactory.Instance;
 
+    /// <summary>The highest feature level that the member supports. Only tests set it.</summary>
+    public int MaxFeatureLevel { get; init; } = OrdoModules.MaxFeatureLevel;
+
     /// <summary>Whether the member can use TLS on peer connections.</summary>
     public bool SupportsPeerTls { get; init; }
 

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -43,6 +44,9 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
     /// <inheritdoc cref="ClusterConfiguration.AdminTokenHash"/>
     public string AdminTokenHash { get; init; } = "";
 
+    /// <inheritdoc cref="ClusterConfiguration.InitialFeatureLevel"/>
+    public int InitialFeatureLevel { get; init; } = OrdoModules.MaxFeatureLevel;
+
     public bool ListsExactly(IReadOnlyDictionary<MemberId, Guid> directoryIds) =>
         DirectoryIds.ToHashSet().SetEquals(directoryIds);
 
@@ -52,6 +56,7 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
         && ClusterId == other.ClusterId
         && AttemptId == other.AttemptId
         && AdminTokenHash == other.AdminTokenHash
+        && InitialFeatureLevel == other.InitialFeatureLevel
         && ListsExactly(other.DirectoryIds);
 
     public override int GetHashCode() => ClusterId.GetHashCode();

@@ -100,6 +100,7 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
                 new ClusterProposal(newClusterId(), attemptId, directoryIds)
                 {
                     AdminTokenHash = ownReport.AdminTokenHash,
+                    InitialFeatureLevel = answers.Min(answer => answer.MaxFeatureLevel),
                 },
                 [answers[0].From]
             );

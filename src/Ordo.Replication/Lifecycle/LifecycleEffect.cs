@@ -37,6 +37,9 @@ public sealed record LifecycleOptions
     /// <inheritdoc cref="MemberOptions.MaxDiskBudgetBytes"/>
     public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
 
+    /// <inheritdoc cref="MemberOptions.MaxFeatureLevel"/>
+    public int MaxFeatureLevel { get; init; } = OrdoModules.MaxFeatureLevel;
+
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>The <see cref="ClusterConfiguration.AdminTokenHash"/> for a new cluster.</summary>

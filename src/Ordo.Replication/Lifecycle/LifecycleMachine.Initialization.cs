@@ -167,6 +167,7 @@ public sealed partial class LifecycleMachine
         {
             RequiresPeerTls = Options.SupportsPeerTls,
             AdminTokenHash = proposal.AdminTokenHash,
+            InitialFeatureLevel = proposal.InitialFeatureLevel,
             LogBackendName = Options.LogBackend.Name,
         };
         UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));

@@ -183,6 +183,7 @@ public sealed partial class LifecycleMachine
             ApiAddress = _self.ApiAddress,
             SenderSupportsTls = Options.SupportsPeerTls,
             ServerVersion = Options.ServerVersion,
+            MaxFeatureLevel = Options.MaxFeatureLevel,
             MaxBudgetBytes = Options.MaxBudgetBytes,
             MaxDiskBudgetBytes = Options.MaxDiskBudgetBytes,
             InitializationReport = CreateInitializationReport(),

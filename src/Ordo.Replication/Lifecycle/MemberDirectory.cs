@@ -131,7 +131,7 @@ public sealed class MemberDirectory : IDisposable
             (uint)_environment.NextRandom(),
             IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration),
             modules,
-            Identity.Configuration.AdminTokenHash,
+            Identity.Configuration,
             _environment.OpenHistoryStore
         );
     }

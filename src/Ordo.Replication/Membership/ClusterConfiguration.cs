@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -54,6 +55,12 @@ public sealed record ClusterConfiguration(
     /// determines the state before the first log entry, so it stays the same even if that admin is deleted.
     /// </summary>
     public string AdminTokenHash { get; init; } = "";
+
+    /// <summary>
+    /// The feature level that the cluster was created at. It determines the state before the first log entry, so it
+    /// stays the same when the level rises.
+    /// </summary>
+    public int InitialFeatureLevel { get; init; } = OrdoModules.MaxFeatureLevel;
 
     public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
 
@@ -154,6 +161,7 @@ public sealed record ClusterConfiguration(
         && Version == other.Version
         && LogBackendName == other.LogBackendName
         && AdminTokenHash == other.AdminTokenHash
+        && InitialFeatureLevel == other.InitialFeatureLevel
         && RequiresPeerTls == other.RequiresPeerTls
         && Members.SequenceEqual(other.Members);
 

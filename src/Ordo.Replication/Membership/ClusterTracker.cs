@@ -25,7 +25,7 @@ internal sealed class ClusterTracker
             step.Self,
             ReadConfiguration(applied.State, step.Options),
             step.Options.SupportsPeerTls,
-            applied.State.Modules.MaxFeatureLevel,
+            step.Options.MaxFeatureLevel,
             () => applied.State.Quotas
         );
         _hashChecker = new StateHashChecker { ParticipatingMemberCount = Configuration.Voters.Count };
@@ -178,30 +178,21 @@ internal sealed class ClusterTracker
     /// <summary>Adopts the cluster configuration in the state, if it is newer.</summary>
     public void AdoptAppliedConfiguration() => AdoptIfNewer(ReadConfiguration(_applied.State, _step.Options));
 
-    /// <summary>Returns why a feature level cannot be used yet, or null if every member supports it.</summary>
-    public Failure? CheckAllSupport(int featureLevel)
-    {
-        var (outdated, isSeen) = _membership.GetMembersBelowFeatureLevel(featureLevel).FirstOrDefault();
-        if (outdated.IsNone)
-        {
-            return null;
-        }
-
-        var cause = isSeen
-            ? $"member {outdated} does not support that level. Upgrade member {outdated}."
-            : $"member {outdated} has not connected since this member started, so the feature level of "
-                + $"member {outdated} is unknown. Start member {outdated}.";
-        return new Failure(
-            FailureKind.Unavailable,
-            $"This request requires feature level {featureLevel} on every member, but {cause}"
-        );
-    }
+    /// <inheritdoc cref="MembershipManager.FindObstacleToFeatureLevel"/>
+    public string? FindObstacleToFeatureLevel(int level) => _membership.FindObstacleToFeatureLevel(level, _step.Now);
 
     /// <summary>Adds what this member knows about the others to a report.</summary>
     public LocalMemberInfo AddTo(LocalMemberInfo info) =>
         Peers.AddTo(info) with
         {
             Refusals = Configuration.Members.ToDictionary(entry => entry.Id, _membership.FindRefusal),
+            FeatureLevel = _applied.State.ClusterFeatureLevel,
+
+            // A learner has no connections to other learners, so it cannot know what the level waits for.
+            FeatureLevelObstacle =
+                OwnEntry is { IsVoter: true } && _applied.State.ClusterFeatureLevel < _step.Options.MaxFeatureLevel
+                    ? FindObstacleToFeatureLevel(_step.Options.MaxFeatureLevel)
+                    : null,
         };
 
     private void AdoptIfNewer(ClusterConfiguration configuration)

@@ -76,24 +76,31 @@ internal sealed class MembershipManager(
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
     /// <summary>
-    /// Returns the peers that are not known to support the feature level <paramref name="level"/>.
-    /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
+    /// Returns why the cluster cannot rise to a feature level, or null if all other members are running and support it.
     /// </summary>
     /// <remarks>
-    /// <para>
-    /// A member that waits to join counts too. Otherwise, the leader could let it join with an old version while the
-    /// command that raises the level is on its way to the log.
-    /// </para>
-    /// <para>
-    /// A permanent learner that has not connected does not count, so a learner that is down cannot block an upgrade. If
-    /// it is too old, it stops when it reaches that command, and must be upgraded.
-    /// </para>
+    /// A member that is down counts as too old, whatever it reported earlier. An operator may have stopped it in order
+    /// to undo the upgrade. Learners count too, because a standby that cannot follow the log protects nothing.
     /// </remarks>
-    public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
-        Configuration
-            .Members.Where(entry => entry.Id != self && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level)
-            .Where(entry => entry.ShouldBeVoter || _maxFeatureLevelByMember.ContainsKey(entry.Id))
-            .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
+    public string? FindObstacleToFeatureLevel(int level, Instant now)
+    {
+        foreach (var peer in Configuration.Members.Select(entry => entry.Id).Where(member => member != self))
+        {
+            if (!IsMemberAlive(peer, now) || !_maxFeatureLevelByMember.TryGetValue(peer, out var supported))
+            {
+                return $"Feature level {level} waits for member {peer.Value}, which is not connected. "
+                    + "Start that member, or remove it from the cluster.";
+            }
+
+            if (supported < level)
+            {
+                return $"Feature level {level} waits for member {peer.Value}, which supports only level {supported}. "
+                    + "Upgrade that member.";
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns why a member that is waiting to join or to vote is refused, or null.</summary>
     public string? FindRefusal(MemberEntry entry) =>

@@ -50,7 +50,7 @@ public sealed class MemberStorage : IDisposable
         uint random,
         ulong baseIncarnation,
         ModuleSet modules,
-        string adminTokenHash,
+        ClusterConfiguration? configuration,
         HistoryStoreFactory openHistoryStore
     )
     {
@@ -62,7 +62,7 @@ public sealed class MemberStorage : IDisposable
         // Limit a snapshot's chunks to the size of a log segment. This matters only to the simulator, whose segments
         // are tiny. Its small snapshots are then sent in many chunks, as large ones are in production.
         Snapshots = SnapshotStore.Open(disk, identity, Math.Min(SnapshotChunk.MaxLength, options.SegmentBytes));
-        var state = LoadLatestState(Snapshots, modules, adminTokenHash);
+        var state = LoadLatestState(Snapshots, modules, configuration);
         var replay = new LogReplay(Snapshots.Latest);
         _wal = WriteAheadLog.Open(disk, identity, options, scanned =>
         {
@@ -107,7 +107,7 @@ public sealed class MemberStorage : IDisposable
     /// <param name="random">The random bits of the new incarnation.</param>
     /// <param name="baseIncarnation">The result of <see cref="IncarnationRecord.GetBaseIncarnation"/>.</param>
     /// <param name="modules">The state machine's modules, or null for the default modules.</param>
-    /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
+    /// <param name="configuration">Determines the initial state. Null for a new cluster without users.</param>
     public static MemberStorage Open(
         IDisk disk,
         StorageIdentity identity,
@@ -115,7 +115,7 @@ public sealed class MemberStorage : IDisposable
         uint random,
         ulong baseIncarnation = 0,
         ModuleSet? modules = null,
-        string adminTokenHash = "",
+        ClusterConfiguration? configuration = null,
         HistoryStoreFactory? openHistoryStore = null
     )
     {
@@ -126,7 +126,7 @@ public sealed class MemberStorage : IDisposable
             random,
             baseIncarnation,
             modules ?? OrdoModules.Default,
-            adminTokenHash,
+            configuration,
             openHistoryStore ?? SimpleHistoryStore.Open
         );
         var raftState = storage.RecoveredState.RaftState;
@@ -424,10 +424,21 @@ public sealed class MemberStorage : IDisposable
         );
 
     /// <summary>Loads the latest snapshot, or returns the initial state if no snapshot exists.</summary>
-    internal static OrdoState LoadLatestState(SnapshotStore snapshots, ModuleSet modules, string adminTokenHash) =>
-        snapshots.Latest is { } latest
-            ? StateFiles.Load(snapshots, latest.StateFile, modules)
-            : OrdoState.CreateInitial(modules, adminTokenHash);
+    internal static OrdoState LoadLatestState(
+        SnapshotStore snapshots,
+        ModuleSet modules,
+        ClusterConfiguration? configuration
+    )
+    {
+        if (snapshots.Latest is { } latest)
+        {
+            return StateFiles.Load(snapshots, latest.StateFile, modules);
+        }
+
+        return configuration is null
+            ? new OrdoState(modules)
+            : OrdoState.CreateInitial(modules, configuration.InitialFeatureLevel, configuration.AdminTokenHash);
+    }
 
     private void RecoverHistory(OrdoState state)
     {

@@ -14,9 +14,6 @@ internal sealed class RequestAdmission(
     LinearizableReadQueue reads
 )
 {
-    /// <summary>The feature level that this member has proposed, even if that is not committed yet.</summary>
-    private int _proposedFeatureLevel;
-
     public void Submit(SubmitCommandInput submit)
     {
         if (health.Current.CommandRejection is { } reason)
@@ -33,7 +30,7 @@ internal sealed class RequestAdmission(
         }
 
         var failure = CheckDiskSpace(submit)
-            ?? ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel)
+            ?? CheckFeatureLevel(submit.Command.RequiredFeatureLevel)
             ?? proposals.EnqueueOrReject(submit, applied.State);
         if (failure is not null)
         {
@@ -64,13 +61,7 @@ internal sealed class RequestAdmission(
             applied.State
         );
 
-    public void FailPendingCommands(string reason)
-    {
-        proposals.FailAll(reason, step.Effects);
-
-        // The failed commands may include the command that raises the feature level. Allow it to be proposed again.
-        _proposedFeatureLevel = 0;
-    }
+    public void FailPendingCommands(string reason) => proposals.FailAll(reason, step.Effects);
 
     public void FailPendingRequests(string reason)
     {
@@ -111,35 +102,15 @@ internal sealed class RequestAdmission(
         return new Failure(FailureKind.Rejected, reason) { IsDiskSpaceLow = true };
     }
 
-    /// <summary>
-    /// Proposes to raise the feature level, if a command needs it and all members support the level.
-    /// </summary>
-    /// <returns>Why the command cannot be proposed yet, or null if it can.</returns>
-    private Failure? ProposeFeatureLevelIfNeeded(int level)
+    /// <summary>Keeps a command out of the log while some member may be unable to decode it.</summary>
+    private Failure? CheckFeatureLevel(int required)
     {
-        if (level <= Math.Max(applied.State.ClusterFeatureLevel, _proposedFeatureLevel))
+        if (required <= applied.State.ClusterFeatureLevel)
         {
             return null;
         }
 
-        var failure = cluster.CheckAllSupport(level)
-            ?? SubmitOwnCommand(new RaiseFeatureLevelCommand(level), NullCallback.Instance);
-        if (failure is null)
-        {
-            // The new level is not committed yet. However, this member's later commands are applied after the command
-            // that raises it, so they need not wait for it or propose it again.
-            _proposedFeatureLevel = level;
-        }
-
-        return failure;
-    }
-
-    private sealed class NullCallback : ICommandCallback
-    {
-        public static NullCallback Instance { get; } = new();
-
-        public void OnCompleted(in CommandResult result, ulong position) { }
-
-        public void OnFailed(in Failure failure) { }
+        var advice = cluster.FindObstacleToFeatureLevel(required) ?? "The level is about to rise. Retry in a moment.";
+        return new Failure(FailureKind.Unavailable, $"This request requires feature level {required}. {advice}");
     }
 }

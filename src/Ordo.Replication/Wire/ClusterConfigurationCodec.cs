@@ -7,6 +7,9 @@ namespace Ordo.Replication.Wire;
 /// <summary>Encodes cluster configurations and directory identities for the log, handshakes and files.</summary>
 public static class ClusterConfigurationCodec
 {
+    /// <summary>The highest level that fits into the seven bits that store it.</summary>
+    internal const int MaxInitialFeatureLevel = 128;
+
     private const int GuidBytes = 16;
 
     public static void WriteDirectoryIdentity(ByteWriter writer, DirectoryIdentity identity)
@@ -55,7 +58,7 @@ public static class ClusterConfigurationCodec
 
         WriteGuid(writer, proposal.ClusterId);
         WriteGuid(writer, proposal.AttemptId);
-        WriteTokenHash(writer, proposal.AdminTokenHash);
+        WriteInitialState(writer, proposal.InitialFeatureLevel, proposal.AdminTokenHash);
         writer.WriteVarUInt64((ulong)proposal.DirectoryIds.Count);
         foreach (var (member, directoryId) in proposal.DirectoryIds)
         {
@@ -73,7 +76,7 @@ public static class ClusterConfigurationCodec
 
         var clusterId = ReadGuid(ref reader);
         var attemptId = ReadGuid(ref reader);
-        var adminTokenHash = ReadTokenHash(ref reader);
+        var (featureLevel, adminTokenHash) = ReadInitialState(ref reader);
         var count = reader.ReadBoundedVarInt32(MemberId.MaxValue);
         var directoryIds = new Dictionary<MemberId, Guid>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
@@ -84,7 +87,11 @@ public static class ClusterConfigurationCodec
             }
         }
 
-        return new ClusterProposal(clusterId, attemptId, directoryIds) { AdminTokenHash = adminTokenHash };
+        return new ClusterProposal(clusterId, attemptId, directoryIds)
+        {
+            AdminTokenHash = adminTokenHash,
+            InitialFeatureLevel = featureLevel,
+        };
     }
 
     /// <summary>
@@ -156,7 +163,7 @@ public static class ClusterConfigurationCodec
         writer.WriteVarInt64(configuration.Version);
         writer.WriteBool(configuration.RequiresPeerTls);
         writer.WriteString(configuration.LogBackendName);
-        WriteTokenHash(writer, configuration.AdminTokenHash);
+        WriteInitialState(writer, configuration.InitialFeatureLevel, configuration.AdminTokenHash);
     }
 
     internal static ClusterConfiguration? Read(ref ByteReader reader)
@@ -187,8 +194,9 @@ public static class ClusterConfigurationCodec
         var configuration = new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool())
         {
             LogBackendName = reader.ReadString(),
-            AdminTokenHash = ReadTokenHash(ref reader),
         };
+        var (featureLevel, adminTokenHash) = ReadInitialState(ref reader);
+        configuration = configuration with { InitialFeatureLevel = featureLevel, AdminTokenHash = adminTokenHash };
         if (!HasValidMembers(configuration))
         {
             reader.MarkFailed();
@@ -208,14 +216,30 @@ public static class ClusterConfigurationCodec
         return members.DistinctBy(entry => entry.Id.Value).Count() == members.Count && configuration.Voters.Count > 0;
     }
 
-    private static void WriteTokenHash(ByteWriter writer, string hash)
+    /// <summary>
+    /// Writes what determines the state before the first log entry. The lowest bit of the first byte says whether a
+    /// token hash follows, and the other bits count the levels above the first. A build that knows only the first
+    /// level thus reads the clusters of that level, and refuses all others.
+    /// </summary>
+    private static void WriteInitialState(ByteWriter writer, int featureLevel, string adminTokenHash)
     {
-        writer.WriteBool(hash.Length > 0);
-        writer.WriteBytes(Convert.FromHexString(hash));
+        var hasAdmin = adminTokenHash.Length > 0 ? 1 : 0;
+        writer.WriteByte((byte)(((featureLevel - FeatureLevel.Initial) << 1) | hasAdmin));
+        writer.WriteBytes(Convert.FromHexString(adminTokenHash));
     }
 
-    private static string ReadTokenHash(ref ByteReader reader) =>
-        reader.ReadBool() ? Convert.ToHexStringLower(reader.ReadBytes(AccessUser.TokenHashLength)) : "";
+    private static (int FeatureLevel, string AdminTokenHash) ReadInitialState(ref ByteReader reader)
+    {
+        var flags = reader.ReadByte();
+        var featureLevel = FeatureLevel.Initial + (flags >> 1);
+        if (featureLevel > OrdoModules.MaxFeatureLevel)
+        {
+            reader.MarkFailed();
+        }
+
+        var hasAdmin = (flags & 1) != 0;
+        return (featureLevel, hasAdmin ? Convert.ToHexStringLower(reader.ReadBytes(AccessUser.TokenHashLength)) : "");
+    }
 
     private static void WriteGuid(ByteWriter writer, Guid value) =>
         value.TryWriteBytes(writer.AppendSpan(GuidBytes), bigEndian: true, out _);

@@ -35,7 +35,10 @@ internal static class ProtobufMapper
     public static HandshakeMessage ToMessage(Handshake handshake)
     {
         var configuration = new ByteWriter();
-        ClusterConfigurationCodec.Write(configuration, handshake.SenderConfiguration);
+        ClusterConfigurationCodec.Write(
+            configuration,
+            WithInitialLevel(handshake.SenderConfiguration, FeatureLevel.Initial)
+        );
         return new HandshakeMessage
         {
             From = (uint)handshake.From.Value,
@@ -43,6 +46,7 @@ internal static class ProtobufMapper
             To = (uint)handshake.To.Value,
             DirectoryId = ToBytes(handshake.DirectoryId),
             Configuration = ByteString.CopyFrom(configuration.WrittenSpan),
+            InitialFeatureLevel = (uint)(handshake.SenderConfiguration?.InitialFeatureLevel ?? 0),
             LastSeenReceiverIncarnation = handshake.LastSeenReceiverIncarnation is { } seen ? ToMessage(seen) : null,
             IsRolledBack = handshake.IsSenderRolledBack,
             IsDirectoryCorrupt = handshake.IsSenderDirectoryCorrupt,
@@ -68,6 +72,7 @@ internal static class ProtobufMapper
                 FromGeneration: <= IncarnationRecord.MaxGeneration,
                 To: <= MemberId.MaxValue,
                 MaxFeatureLevel: <= byte.MaxValue,
+                InitialFeatureLevel: <= ClusterConfigurationCodec.MaxInitialFeatureLevel,
                 MaxBudgetBytes: >= 0 and <= MemoryBudget.MaxBytes,
                 MaxDiskBudgetBytes: >= 0 and <= DiskBudget.MaxBytes,
                 DirectoryId.Length: GuidBytes,
@@ -90,7 +95,7 @@ internal static class ProtobufMapper
             new MemberId((int)message.From, (int)message.FromGeneration),
             new MemberId((int)message.To),
             ToGuid(message.DirectoryId),
-            configuration
+            WithInitialLevel(configuration, Math.Max((int)message.InitialFeatureLevel, FeatureLevel.Initial))
         )
         {
             LastSeenReceiverIncarnation = message.LastSeenReceiverIncarnation is { } seen ? ToRecord(seen) : null,
@@ -108,6 +113,9 @@ internal static class ProtobufMapper
             IsSnapshotTransfer = message.IsSnapshotTransfer,
         };
     }
+
+    private static ClusterConfiguration? WithInitialLevel(ClusterConfiguration? configuration, int level) =>
+        configuration is null ? null : configuration with { InitialFeatureLevel = level };
 
     public static StatusMessage ToMessage(MemberStatus status)
     {

@@ -38,18 +38,18 @@ public sealed class OrdoState : IStateView
         : this(OrdoModules.Default) { }
 
     /// <summary>Creates an empty state.</summary>
-    public OrdoState(ModuleSet modules)
+    public OrdoState(ModuleSet modules, int featureLevel = OrdoModules.MaxFeatureLevel)
     {
         var limits = modules.Limits;
         Modules = modules;
-        _core = new CoreModule(_tracker, modules.MaxFeatureLevel);
+        _core = new CoreModule(_tracker, featureLevel, modules.MaxFeatureLevel);
         _quotas = new QuotaTable(_tracker, limits);
         _history = new HistoryModule(_tracker, limits, _core, _quotas);
         _sessions = new SessionTable(_tracker, limits, _quotas, Registry.Results);
         _access = new AccessTable(_tracker, _sessions);
 
         var keys = new IdempotencyKeyStore(_history, _quotas);
-        var services = new ModuleServices(_tracker, limits, _quotas, _history, keys, _access);
+        var services = new ModuleServices(_tracker, limits, _quotas, _history, keys, _access, _core);
         _modules = [_core, _quotas, _history, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
         _auditor = _modules.OfType<IAuditor>().SingleOrDefault();
@@ -118,10 +118,11 @@ public sealed class OrdoState : IStateView
     internal ModuleRegistry Registry { get; } = new();
 
     /// <summary>Creates the state to which a new cluster applies the first entry of its log.</summary>
+    /// <param name="featureLevel">The level at which the cluster was created, even if it has risen since.</param>
     /// <param name="adminTokenHash">The token hash of the first admin in hexadecimal, or empty for no users.</param>
-    public static OrdoState CreateInitial(ModuleSet modules, string adminTokenHash)
+    public static OrdoState CreateInitial(ModuleSet modules, int featureLevel, string adminTokenHash)
     {
-        var state = new OrdoState(modules);
+        var state = new OrdoState(modules, featureLevel);
         if (adminTokenHash.Length > 0)
         {
             var admin = AccessUser.CreateFirstAdmin(adminTokenHash);

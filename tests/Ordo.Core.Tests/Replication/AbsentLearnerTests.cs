@@ -1,5 +1,4 @@
 using Ordo.Primitives;
-using Ordo.Simulation;
 using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
@@ -23,16 +22,6 @@ public sealed class AbsentLearnerTests
     }
 
     private Member Leader => _cluster[_cluster.LeaderId];
-
-    [Fact]
-    public void Feature_level_rises()
-    {
-        Send(new HandshakeReceivedInput(_follower with { MaxFeatureLevel = CounterModule.RequiredFeatureLevel }));
-
-        _cluster.Execute(_cluster.LeaderId, new IncrementCounterCommand());
-
-        Assert.Equal(CounterModule.RequiredFeatureLevel, Leader.State.ClusterFeatureLevel);
-    }
 
     [Fact]
     public void TLS_becomes_mandatory()

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.StateMachine;
 using Ordo.Storage;
 using static Ordo.Replication.InitializationOutcome;
 
@@ -52,6 +53,22 @@ public sealed class InitializationTests : IDisposable
         Assert.All(Identities, identity => Assert.Equal(result.ClusterId, identity.Configuration?.ClusterId));
         Assert.Equal(result, Initialize(2, attemptId));
         Assert.Equal(AlreadyInitialized, Initialize(2).Outcome);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Initial)]
+    [InlineData(OrdoModules.MaxFeatureLevel)]
+    public void Cluster_starts_at_the_highest_feature_level_that_all_members_support(int levelOfMember3)
+    {
+        Restart(3, Defaults with { MaxFeatureLevel = levelOfMember3 });
+        Initialize(1);
+        ExchangeHandshakes();
+
+        foreach (var directory in _directories.Values)
+        {
+            using var storage = directory.OpenStorage(new WalOptions());
+            Assert.Equal(levelOfMember3, storage.RecoveredState.StateMachineState.ClusterFeatureLevel);
+        }
     }
 
     [Fact]

@@ -265,53 +265,6 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Command_is_unavailable_until_all_members_support_its_feature_level()
-    {
-        var cluster = StartClusterWithLeader();
-        var (member, others) = (cluster.FirstFollowerId, GetOtherMemberIds(cluster.FirstFollowerId));
-        var last = cluster[cluster.LeaderId].Raft.LastIndex;
-        AssertUnavailable($"member {others[0]} has not connected since this member started,");
-        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[0]);
-        EnqueueHandshakesWithFeatureLevel(cluster, member, FeatureLevel.Initial, others[1]);
-        AssertUnavailable($"member {others[1]} does not support that level.");
-        Assert.Equal(last, cluster[cluster.LeaderId].Raft.LastIndex);
-
-        // The last member has been upgraded, and sends a new handshake.
-        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[1]);
-        var incremented = cluster.Execute(member, new IncrementCounterCommand());
-        Assert.Equal(1, incremented.GetPayload<CounterValue>().Value);
-
-        void AssertUnavailable(string reason)
-        {
-            var failed = cluster.SubmitCommand(member, new IncrementCounterCommand());
-            cluster.RunUntil(() => failed.Failure is not null);
-            Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
-            Assert.StartsWith(
-                $"This request requires feature level 2 on every member, " + $"but {reason}",
-                failed.Failure!.Value.Reason,
-                StringComparison.Ordinal
-            );
-        }
-    }
-
-    [Fact]
-    public void Feature_level_does_not_rise_while_a_replaced_member_waits_to_join()
-    {
-        var cluster = StartClusterWithLeader();
-        var (leader, others) = (cluster.LeaderId, GetOtherMemberIds(cluster.LeaderId));
-        EnqueueHandshakesWithFeatureLevel(cluster, leader, CounterModule.RequiredFeatureLevel, others[0]);
-        cluster.KillMemberWithPowerLoss(others[1]);
-        cluster.RunFor(3000);
-        Assert.Null(cluster.ChangeMembership(new MembershipChange.ReplaceMember(others[1].Value)));
-
-        var increment = cluster.SubmitCommand(leader, new IncrementCounterCommand());
-        cluster.RunUntil(() => increment.Failure is not null || increment.Result is not null);
-
-        Assert.Equal(FailureKind.Unavailable, increment.Failure?.Kind);
-        Assert.Equal(FeatureLevel.Initial, cluster[leader].State.ClusterFeatureLevel);
-    }
-
-    [Fact]
     public void Member_with_a_lower_feature_level_than_the_leader_is_not_added()
     {
         var cluster = StartClusterWithLeader();
@@ -328,33 +281,6 @@ public sealed class MemberTests
 
         Assert.Equal(FailureKind.Rejected, failure?.Kind);
         Assert.Contains("older version", failure?.Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Feature_level_is_raised_once_for_many_commands_and_survives_a_restart()
-    {
-        var cluster = StartClusterWithLeader();
-        var member = cluster.FirstFollowerId;
-        EnqueueHandshakesWithFeatureLevel(
-            cluster,
-            member,
-            CounterModule.RequiredFeatureLevel,
-            GetOtherMemberIds(member)
-        );
-        var incremented = Enumerable
-            .Range(0, 100)
-            .Select(_ => cluster.SubmitCommand(member, new IncrementCounterCommand()))
-            .ToList();
-        cluster.RunUntil(() => incremented.All(callback => callback.Result is not null));
-        Assert.Equal(
-            Enumerable.Range(1, 100).Select(i => (long)i),
-            incremented.Select(callback => callback.Result!.Value.GetPayload<CounterValue>().Value)
-        );
-        Assert.Equal(101UL, cluster[member].State.Position);
-
-        cluster.KillMemberWithPowerLoss(member);
-        cluster.StartMember(member);
-        Assert.Equal(CounterModule.RequiredFeatureLevel, cluster[member].State.ClusterFeatureLevel);
     }
 
     [Fact]
@@ -438,31 +364,6 @@ public sealed class MemberTests
 
     private static MemberId[] GetOtherMemberIds(MemberId member) =>
         [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
-
-    /// <summary>
-    /// Queues one handshake from each of <paramref name="members"/> for the member <paramref name="to"/>. Each
-    /// handshake says that its sender supports the given feature level.
-    /// </summary>
-    private static void EnqueueHandshakesWithFeatureLevel(
-        ThreeMemberCluster cluster,
-        MemberId to,
-        int level,
-        params MemberId[] members
-    ) =>
-        Array.ForEach(members, member =>
-            cluster.EnqueueInput(
-                to,
-                new HandshakeReceivedInput(
-                    new Handshake(
-                        member,
-                        to,
-                        cluster.Configuration[member.Value]!.DirectoryId,
-                        cluster.Configuration,
-                        MaxFeatureLevel: level
-                    )
-                )
-            )
-        );
 
     /// <summary>
     /// Kills all members, shifts each wall clock by the given number of days, and restarts the members.

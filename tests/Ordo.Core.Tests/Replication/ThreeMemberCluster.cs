@@ -119,6 +119,9 @@ internal sealed class ThreeMemberCluster
     /// </summary>
     public Dictionary<MemberId, long> MaxBudgetByMember { get; } = [];
 
+    /// <summary>Overrides the highest feature level of a member, from its next start.</summary>
+    public Dictionary<MemberId, int> MaxFeatureLevelByMember { get; } = [];
+
     public Dictionary<MemberId, long> MaxDiskBudgetByMember { get; } = [];
 
     /// <summary>How many snapshots all members together have taken.</summary>
@@ -178,6 +181,7 @@ internal sealed class ThreeMemberCluster
                 MaxCachedLogBytes = MaxCachedLogBytes,
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
+            MaxFeatureLevel = MaxFeatureLevelByMember.GetValueOrDefault(id, OrdoModules.MaxFeatureLevel),
             MaxBudgetBytes = MaxBudgetByMember.GetValueOrDefault(id, MemoryBudget.DefaultBytes),
             MaxDiskBudgetBytes = MaxDiskBudgetByMember.GetValueOrDefault(id, DiskBudget.MaxBytes),
         };

@@ -11,16 +11,16 @@ public sealed class AuditLogTests
 
     private static readonly MessageContent[] Messages = [new(new byte[1]), new(new byte[1])];
 
-    /// <summary>The production modules, with small segments and a feature level that can be raised.</summary>
-    private static readonly ModuleSet Modules = new ModuleSet(
-        OrdoModules.MaxFeatureLevel + 1,
-        OrdoModules.Default.CreateModules
-    ).WithLimits(new StateLimits { MinSegmentBytes = 1000 });
+    /// <summary>The production modules, with small segments.</summary>
+    private static readonly ModuleSet Modules = OrdoModules.Default.WithLimits(
+        new StateLimits { MinSegmentBytes = 1000 }
+    );
 
     /// <summary>The commands that need the admin permission, but that members send on their own.</summary>
     private static readonly CommandDefinition[] MemberCommands =
     [
         SetBudgetsCommand.Definition,
+        RaiseFeatureLevelCommand.Definition,
         ExpireLeaseCommand.Definition,
         WithdrawLockClaimCommand.Definition,
         SweepLocksCommand.Definition,
@@ -72,7 +72,6 @@ public sealed class AuditLogTests
             new TrimTopicCommand("events", 2),
             new CreateRegisterCommand("f", "A{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
             new ChangeFormatCommand("f", "B{yyyy}-{id}"),
-            new RaiseFeatureLevelCommand(Modules.MaxFeatureLevel),
         ];
         _driver.Apply(new NextIdsCommand("keyed", IdempotencyKey: "k"));
         _driver.Apply(new PublishCommand("events", Messages, IdempotencyKey: "k"));
@@ -395,7 +394,6 @@ public sealed class AuditLogTests
         Require(new RevokeLeaseCommand(lease), "lease.revoke");
         Require(new DeleteLeaseCommand(_driver.GrantLease()));
         Require(new SetAutoCreateCommand(IsEnabled: false), "cluster.update");
-        Require(new RaiseFeatureLevelCommand(Modules.MaxFeatureLevel), "cluster.update");
         _driver.SenderPrincipal = CreateUser("root", Permission.Admin);
         Require(new CreateUserCommand("shop", default, [new(Permission.Write, "")]), "user.create");
         Require(new UpdateUserCommand("shop", QuotaPercent: 10), "user.update");

@@ -360,7 +360,7 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "01" + "01")] // key retention of 1 ms
     [InlineData("0102030000" + "00" + "04" + "0161" + "00")] // key retention of 0 ms
     [InlineData("0102030000" + "00" + "2000" + "00")] // feature level 0
-    [InlineData("0102030000" + "00" + "2000" + "02")] // unsupported feature level
+    [InlineData("0102030000" + "00" + "2000" + "FF")] // unsupported feature level
     [InlineData("0102030000" + "00" + "37" + "0161")] // a trim command without its fields
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
     // two messages declared, one present

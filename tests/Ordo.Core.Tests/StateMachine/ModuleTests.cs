@@ -19,11 +19,11 @@ public sealed class ModuleTests
         var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
         Assert.Equal(CommandStatus.FeatureLevelTooLow, _driver.Apply(Increment, request).Status);
         Assert.Equal(
-            (0, FeatureLevel.Initial),
+            (0, OrdoModules.MaxFeatureLevel),
             (_driver.State.GetView<ICounterView>().Value, _driver.State.ClusterFeatureLevel)
         );
 
-        _driver.Apply(new RaiseFeatureLevelCommand(2));
+        _driver.Apply(new RaiseFeatureLevelCommand(CounterModule.RequiredFeatureLevel));
         _driver.Apply(new RaiseFeatureLevelCommand(1));
         Assert.Equal(CommandResult.Ok(new CounterValue(1)), _driver.Apply(Increment, request));
     }
@@ -32,14 +32,17 @@ public sealed class ModuleTests
     public void State_level_and_stored_payload_survive_a_snapshot()
     {
         var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
-        _driver.Apply(new RaiseFeatureLevelCommand(2));
+        _driver.Apply(new RaiseFeatureLevelCommand(CounterModule.RequiredFeatureLevel));
         var result = _driver.Apply(Increment, request);
 
         var loaded = new StateMachineDriver(
             SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes(), CounterModule.Modules)
         );
         Assert.Equal(result with { Replay = ReplaySource.Session }, loaded.Apply(Increment, request));
-        Assert.Equal((1, 2), (loaded.State.GetView<ICounterView>().Value, loaded.State.ClusterFeatureLevel));
+        Assert.Equal(
+            (1, CounterModule.RequiredFeatureLevel),
+            (loaded.State.GetView<ICounterView>().Value, loaded.State.ClusterFeatureLevel)
+        );
         Assert.Equal([new CounterIncremented(1) { Position = 3 }], _driver.Events);
         Assert.Empty(loaded.Events);
     }
@@ -50,14 +53,18 @@ public sealed class ModuleTests
         var origin = new Origin(new MemberId(1), 1, 1);
         Assert.Throws<MalformedCommandException>(() => new OrdoState().Apply(_driver.EncodeCommand(origin, Increment)));
 
-        _driver.Apply(new RaiseFeatureLevelCommand(2));
-        AssertFormatError("has feature level 2", _driver.State.ToSnapshotBytes(), OrdoModules.Default);
+        _driver.Apply(new RaiseFeatureLevelCommand(CounterModule.RequiredFeatureLevel));
+        AssertFormatError(
+            $"has feature level {CounterModule.RequiredFeatureLevel}",
+            _driver.State.ToSnapshotBytes(),
+            OrdoModules.Default
+        );
     }
 
     [Fact]
     public void Unknown_section_and_newer_section_version_are_named_in_the_error()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(2));
+        _driver.Apply(new RaiseFeatureLevelCommand(CounterModule.RequiredFeatureLevel));
         _driver.Apply(Increment);
         var snapshot = _driver.State.ToSnapshotBytes();
         AssertFormatError(
@@ -112,7 +119,7 @@ public sealed class ModuleTests
     }
 
     private static ModuleSet WithModule(string section, Action<ModuleRegistry> register) =>
-        OrdoModules.Default.With(maxFeatureLevel: 2, _ => new EmptyModule(section, register));
+        OrdoModules.Default.With(CounterModule.RequiredFeatureLevel, _ => new EmptyModule(section, register));
 
     private static void AssertFormatError(string expected, byte[] snapshot, ModuleSet modules) =>
         Assert.Contains(

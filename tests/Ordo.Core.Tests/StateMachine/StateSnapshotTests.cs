@@ -187,7 +187,10 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial))
+        {
+            ClusterTimeMs = 1000,
+        };
         driver.Apply(new CreateSequenceCommand("ab", StartId: 10, Step: 5, IdempotencyKeyRetentionMs: 2000));
         var id = driver.OpenSession();
         driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
@@ -220,7 +223,11 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Topic_encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 2000 };
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial))
+        {
+            ClusterTimeMs = 1000,
+            WallClockMs = 2000,
+        };
         var publish = new PublishCommand(
             "ab",
             [
@@ -263,7 +270,10 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Lease_and_lock_encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial))
+        {
+            ClusterTimeMs = 1000,
+        };
         var (holder, waiter) = (driver.GrantLease(), driver.GrantLease(passwordHash: new byte[32]));
         driver.Apply(new AcquireLockCommand("a", holder, Value: "v", HoldAtLeastMs: 5));
         driver.Apply(new AcquireLockCommand("a", waiter, Enqueue: true));
@@ -302,7 +312,11 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Tree_encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 5 };
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial))
+        {
+            ClusterTimeMs = 1000,
+            WallClockMs = 5,
+        };
         driver.ChangeTree(new CreateNode("/a", null, NodeLifetime.Ttl, TtlMs: 7));
         driver.WallClockMs = 8;
         driver.ChangeTree(new SetNodeData("/a", [0xAB]));

@@ -182,14 +182,14 @@ public sealed class MemberHostTests : IDisposable
             new MemberId(1),
             Guid.NewGuid(),
             SenderConfiguration: null,
-            MaxFeatureLevel: FeatureLevel.Initial
+            MaxFeatureLevel: OrdoModules.MaxFeatureLevel
         );
         // The host rejects outdated peers only after it knows which feature level the cluster requires. It learns that
         // level in the first step of its event loop. This read waits for that step.
         await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline);
         Assert.DoesNotContain("Update Ordo", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
 
-        var outdatedHandshake = handshake with { MaxFeatureLevel = FeatureLevel.Initial - 1 };
+        var outdatedHandshake = handshake with { MaxFeatureLevel = FeatureLevel.Initial };
         Assert.Contains("Update Ordo", host.Peers.HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
     }
 

@@ -39,14 +39,15 @@ internal sealed class InvariantCheckers
     public InvariantCheckers(
         IReadOnlyList<MemberId> members,
         ModuleSet modules,
+        int initialFeatureLevel,
         SimulationCounters counters,
         bool usesLocalLog,
         RestoredClusterInitialState? restored = null
     )
     {
-        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(modules);
+        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(modules, initialFeatureLevel);
         var probed = _unrecordedChangeChecker.AddProbe(modules);
-        _referenceState = restored?.Backup.LoadState(probed) ?? new OrdoState(probed);
+        _referenceState = restored?.Backup.LoadState(probed) ?? new OrdoState(probed, initialFeatureLevel);
         _batchedState = _createInitialState();
         _counters = counters;
         StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);

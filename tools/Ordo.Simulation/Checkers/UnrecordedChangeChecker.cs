@@ -42,7 +42,8 @@ internal sealed class UnrecordedChangeChecker
         command switch
         {
             // Members send these on their own.
-            SetBudgetsCommand or ChangeConfigurationCommand or ExpireLeaseCommand => false,
+            SetBudgetsCommand or RaiseFeatureLevelCommand => false,
+            ChangeConfigurationCommand or ExpireLeaseCommand => false,
             WithdrawLockClaimCommand or SweepLocksCommand or SweepTreeCommand => false,
             CreateSequenceCommand or CreateRegisterCommand or CreateTopicCommand or VoidNumberCommand => true,
             MoveConsumerCommand or DeleteConsumerCommand or ReplayDeadLettersCommand => true,
@@ -61,7 +62,6 @@ internal sealed class UnrecordedChangeChecker
 
         parts.ForEach(part => part.WriteTo(writer));
         writer.Complete();
-        bytes.WriteVarUInt64((ulong)state.ClusterFeatureLevel);
         return bytes.ToArray();
     }
 

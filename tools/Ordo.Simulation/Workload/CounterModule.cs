@@ -5,12 +5,12 @@ namespace Ordo.Simulation;
 
 /// <summary>A module that exists only in tests and in the simulator. It holds one counter.</summary>
 /// <remarks>
-/// The module's command requires feature level 2, and tests of rolling upgrades rely on it. The module is also a
-/// minimal example, with a command, a payload, an event, a view and a snapshot section.
+/// The module's command requires the next feature level, and tests of rolling upgrades rely on it. The module is also
+/// a minimal example, with a command, a payload, an event, a view and a snapshot section.
 /// </remarks>
 internal sealed class CounterModule(ModuleServices services) : StateModule, ICounterView
 {
-    public const int RequiredFeatureLevel = 2;
+    public const int RequiredFeatureLevel = OrdoModules.MaxFeatureLevel + 1;
 
     private const byte CounterRecordKind = 1;
 

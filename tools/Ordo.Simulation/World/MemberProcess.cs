@@ -323,6 +323,9 @@ internal sealed class MemberProcess
                 ? _world.Profile.MinElectionTimeout
                 : TimeSpan.Zero,
             DiscoveryPeriod = TimeSpan.FromMilliseconds(100),
+
+            // The checkers must know the level of a new cluster in advance. Peers learn the host's own level instead.
+            MaxFeatureLevel = _world.InitialFeatureLevel,
         };
         var environment = Host.CreateEnvironment(_random);
         _directory = MemberDirectory.Open(Host.Disk, options.DataDirectory, MemberId, environment);
@@ -511,6 +514,7 @@ internal sealed class MemberProcess
         {
             LogBackend = _world.LogBackendFactory,
             MaxRetainedLogBytes = _world.MaxRetainedLogBytes,
+            MaxFeatureLevel = Host.SupportedFeatureLevel,
         };
         Member = new Member(MemberOptions, storage.RecoveredState, _random.NextUInt64(), CurrentStepTime);
         _eventChecker.OnStateLoaded(Member.State.Position);

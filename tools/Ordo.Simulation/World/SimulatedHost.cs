@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Simulation;
@@ -20,6 +21,11 @@ internal sealed class SimulatedHost
         _world = world;
         _random = world.CreateNamedRandom($"host {id}");
         MemberId = id;
+
+        // Random commands include the counter's, so the cluster has to rise to its level.
+        SupportedFeatureLevel = world.Profile.HasRandomCommandClients
+            ? CounterModule.RequiredFeatureLevel
+            : OrdoModules.MaxFeatureLevel;
         Clock = new MemberClock(new Instant(_random.NextInRange(0, 1_000_000_000_000)));
     }
 
@@ -32,7 +38,7 @@ internal sealed class SimulatedHost
     public MemoryDisk Disk { get; private set; } = new();
 
     /// <summary>The highest feature level that the installed version supports.</summary>
-    public int SupportedFeatureLevel { get; private set; } = CounterModule.RequiredFeatureLevel;
+    public int SupportedFeatureLevel { get; private set; }
 
     /// <summary>The running or starting process, or null.</summary>
     public MemberProcess? Process { get; private set; }

@@ -59,6 +59,7 @@ internal sealed partial class SimulationWorld
         Checkers = new InvariantCheckers(
             MemberIds,
             Modules,
+            InitialFeatureLevel,
             Counters,
             usesLocalLog: externalLogBackend is null,
             restored
@@ -113,6 +114,9 @@ internal sealed partial class SimulationWorld
 
     /// <summary>Whether this run is an <see cref="InitializationTrial"/>.</summary>
     public bool IsInitializationTrial { get; private init; }
+
+    /// <summary>The feature level at which the cluster is created.</summary>
+    public int InitialFeatureLevel => Profile.HasRollingUpgrade ? FeatureLevel.Initial : OrdoModules.MaxFeatureLevel;
 
     public FaultScheduler FaultScheduler { get; }
 
@@ -246,7 +250,14 @@ internal sealed partial class SimulationWorld
         {
             foreach (var identity in DirectoryIdentity.CreateForNewCluster(NewGuid(), MemberIds, NewGuid))
             {
-                MemberDirectory.SaveIdentity(GetHost(identity.Member).Disk, identity);
+                var configuration = identity.Configuration! with { InitialFeatureLevel = InitialFeatureLevel };
+                MemberDirectory.SaveIdentity(
+                    GetHost(identity.Member).Disk,
+                    identity with
+                    {
+                        Configuration = configuration,
+                    }
+                );
             }
         }
         else

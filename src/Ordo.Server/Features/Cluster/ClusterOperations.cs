@@ -97,6 +97,8 @@ internal static class ClusterOperations
             }.WithoutEmptyFields(),
             Health = HealthRules.GetHealth(cluster),
             HealthDetail = HealthRules.Explain(cluster),
+            FeatureLevel = cluster.FeatureLevel,
+            FeatureLevelDetail = cluster.FeatureLevelObstacle ?? "",
             SuspendedSequenceCount = call.Member.Metrics.Features.SuspendedSequenceCount,
             NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
             QuotaWarnings = { ListQuotaWarnings(call) },

@@ -19,6 +19,12 @@ internal sealed record ClusterStatus(
     /// <summary>Whether the responding member is running. If not, it knows nothing about the others.</summary>
     public bool IsResponderRunning { get; init; }
 
+    /// <inheritdoc cref="LocalMemberInfo.FeatureLevel"/>
+    public int FeatureLevel { get; init; }
+
+    /// <inheritdoc cref="LocalMemberInfo.FeatureLevelObstacle"/>
+    public string? FeatureLevelObstacle { get; init; }
+
     /// <summary>
     /// Builds the status. A peer whose last status arrived before <paramref name="unreachableBefore"/> is reported as
     /// unreachable, and so is one whose connection has closed.
@@ -60,6 +66,8 @@ internal sealed record ClusterStatus(
         )
         {
             IsResponderRunning = info is not null,
+            FeatureLevel = info?.FeatureLevel ?? 0,
+            FeatureLevelObstacle = info?.FeatureLevelObstacle,
         };
 
         string GetApiAddress(MemberEntry entry) =>

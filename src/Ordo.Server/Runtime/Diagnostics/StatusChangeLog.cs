@@ -13,6 +13,7 @@ internal sealed partial class StatusChangeLog(OrdoMemberOptions options, MemberM
     private bool _wasStalled;
     private (bool IsDamaged, bool IsAwaitingRepair) _lastHistory;
     private bool _hasLoggedLowSpace;
+    private int? _lastFeatureLevel;
 
     /// <summary>
     /// Logs what changed in the last iteration of the event loop. Returns whether the member's role or the log's
@@ -22,6 +23,7 @@ internal sealed partial class StatusChangeLog(OrdoMemberOptions options, MemberM
     {
         LogHistoryChanges(member);
         LogDiskSpaceChanges(member);
+        LogFeatureLevelChanges(member.State.ClusterFeatureLevel);
         var status = member.LogBackend.Status;
         var health = member.LogBackend.Health;
         if (health.IsStalled && !_wasStalled)
@@ -71,6 +73,16 @@ internal sealed partial class StatusChangeLog(OrdoMemberOptions options, MemberM
             ? $"If no voter recovers, make sure that the standby or learner (member {string.Join(" or ", standbys)}) "
                 + "is running, or run 'ordo cluster recover' on its data. It probably has newer numbers than a backup."
             : "If no member recovers, keep the data directory, and restore a backup.";
+    }
+
+    private void LogFeatureLevelChanges(int level)
+    {
+        if (level > _lastFeatureLevel)
+        {
+            LogFeatureLevelRaised(options.MemberId, level);
+        }
+
+        _lastFeatureLevel = level;
     }
 
     private void LogHistoryChanges(Member member)
@@ -176,6 +188,13 @@ internal sealed partial class StatusChangeLog(OrdoMemberOptions options, MemberM
         Message = "Member {Member}: Disk space is no longer low."
     )]
     private partial void LogDiskSpaceRecovered(int member);
+
+    [LoggerMessage(
+        EventId = 94,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: Reached feature level {Level}. Versions without that level can no longer run here."
+    )]
+    private partial void LogFeatureLevelRaised(int member, int level);
 
     [LoggerMessage(
         EventId = 28,

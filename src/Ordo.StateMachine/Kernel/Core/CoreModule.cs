@@ -20,10 +20,10 @@ internal enum CoreRecordKind : byte
 /// Holds the state that belongs to no feature. This is the count of applied commands, the feature level, each
 /// member's last applied command, and the cluster configuration.
 /// </summary>
-internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : StateModule
+internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel, int maxFeatureLevel) : StateModule
 {
     private readonly StoredRow<ApplyProgressRow> _progress = new(tracker, default);
-    private readonly StoredRow<FeatureLevelRow> _featureLevel = new(tracker, new(FeatureLevel.Initial));
+    private readonly StoredRow<FeatureLevelRow> _featureLevel = new(tracker, new((byte)initialFeatureLevel));
     private readonly OptionalRow<ClusterConfigurationRow> _clusterConfiguration = new(tracker);
 
     public override string SectionName => "core";
@@ -58,16 +58,7 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     public override void OnRestore(CommandContext context, long backupTimeMs) => Origins.Clear();
 
     public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
-        command switch
-        {
-            RaiseFeatureLevelCommand raise => AuditRecord.Create(
-                "cluster.update",
-                "",
-                ("featureLevel", raise.TargetLevel)
-            ),
-            ChangeConfigurationCommand change => change.Record,
-            _ => null,
-        };
+        (command as ChangeConfigurationCommand)?.Record;
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
@@ -124,8 +115,7 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
         {
             throw new SnapshotFormatException(
                 $"The snapshot has feature level {level}, but this version of Ordo supports only level "
-                    + $"{maxFeatureLevel}. Higher levels add commands that this version does not know. Use a newer "
-                    + "version."
+                    + $"{maxFeatureLevel}. Use a newer version."
             );
         }
 

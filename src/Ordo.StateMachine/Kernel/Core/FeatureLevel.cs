@@ -2,16 +2,21 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The feature level is the version of the command set. It makes rolling upgrades possible.</summary>
+/// <summary>
+/// The feature level is the version of the state machine's rules, which are its commands, results, records, charges
+/// and limits. It makes rolling upgrades possible.
+/// </summary>
 /// <remarks>
-/// Every command states the level that it requires. If the cluster's level is too low for a command, a member raises
-/// the level before it proposes the command. The member does so only after all members have announced support for the
-/// new level. The level never decreases.
+/// All builds that support a level must compute the same state at that level. A new rule therefore begins at the log
+/// entry that raises the level, which a member proposes once all members support it. The level never decreases.
 /// </remarks>
 public static class FeatureLevel
 {
-    /// <summary>The level at which every cluster starts.</summary>
+    /// <summary>The rules of version 1.0.0-rc.1.</summary>
     public const int Initial = 1;
+
+    /// <summary>The rules that have been added or changed since 1.0.0-rc.1.</summary>
+    public const int Second = 2;
 }
 
 internal readonly record struct FeatureLevelRow(byte Level) : IStateRecord

@@ -118,8 +118,12 @@ internal sealed record ModuleServices(
     QuotaTable Quotas,
     HistoryModule History,
     IdempotencyKeyStore IdempotencyKeys,
-    AccessTable Access
+    AccessTable Access,
+    CoreModule Core
 )
 {
     public WorkMeter Work => Tracker.Work;
+
+    /// <summary>Returns whether the rules of a <see cref="FeatureLevel"/> apply at the current position.</summary>
+    public bool HasFeatureLevel(int level) => Core.ClusterFeatureLevel >= level;
 }
