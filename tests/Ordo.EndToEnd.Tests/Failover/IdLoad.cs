@@ -50,12 +50,12 @@ internal sealed class IdLoad : IDisposable
     }
 
     /// <summary>Asserts that no call failed, and that the IDs are unique, gap-free and in real-time order.</summary>
-    public async Task StopAndCheckAsync()
+    public async Task StopAndCheckAsync(long firstId = 1)
     {
         _isStopping = true;
         await Task.WhenAll(_loops);
 
-        var expectedId = 1L;
+        var expectedId = firstId;
         var latestStart = long.MinValue;
         foreach (var call in _calls.OrderBy(call => call.Id))
         {

@@ -1,0 +1,132 @@
+using Ordo.Client;
+using Ordo.StateMachine;
+
+namespace Ordo.EndToEnd.Tests.Upgrades;
+
+/// <summary>Upgrades real members from the previous release.</summary>
+/// <remarks>A change to a command or a format adds its case to <see cref="UseChangedRulesAsync"/>.</remarks>
+[Part(TestPart.Deployment)]
+[Kind(TestKind.Exclusive)]
+public sealed class MixedVersionsTests
+{
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    public async Task Rolling_upgrade_fails_no_call_and_raises_the_level_after_the_last_member(string backend)
+    {
+        await using var cluster = await MixedCluster.StartAsync(backend);
+        await cluster.AddStandbyAsync();
+        await using var load = new BaselineClientLoad(cluster);
+        await load.ConnectAsync(cluster);
+
+        await load.RunAsync(() => cluster.UpgradeAsync(1), () => cluster.UpgradeAsync(2));
+        await cluster.WaitForFeatureLevelAsync(1, FeatureLevel.Initial, "member 3, which supports only level 1");
+        await UseChangedRulesAsync(cluster, "mixed");
+
+        await load.RunAsync(
+            () => cluster.UpgradeAsync(3),
+            () => cluster.WaitForFeatureLevelAsync(1, FeatureLevel.Initial, "member 4, which supports only level 1"),
+            () => cluster.UpgradeAsync(MixedCluster.Standby),
+            () => cluster.WaitForFeatureLevelAsync(MixedCluster.Standby, OrdoModules.MaxFeatureLevel)
+        );
+        await UseChangedRulesAsync(cluster, "upgraded");
+
+        await cluster.Members.GetMemberProcess(1).TerminateAndWaitAsync();
+        var refusal = await cluster.StartMember(1, cluster.Baseline.ExecutablePath).WaitForResultAsync();
+        Assert.NotEqual(0, refusal.ExitCode);
+        Assert.Contains(refusal.ErrorLines, line => line.Contains("has feature level 2", StringComparison.Ordinal));
+        cluster.StartMember(1, Repository.OrdoExecutablePath);
+        await cluster.Members.WaitUntilReadyAsync(1);
+        await cluster.AssertEqualStatesAsync();
+    }
+
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    public async Task Upgrade_can_be_undone_halfway(string backend)
+    {
+        await using var cluster = await MixedCluster.StartAsync(backend);
+        await cluster.AddStandbyAsync();
+        await using var load = new BaselineClientLoad(cluster);
+        await load.ConnectAsync(cluster);
+        await load.RunAsync(() => cluster.UpgradeAsync(1), () => cluster.UpgradeAsync(2));
+        await UseChangedRulesAsync(cluster, "mixed");
+
+        // The old build now has to load the snapshots and logs of the new one.
+        await load.RunAsync(() => cluster.DowngradeAsync(2), () => cluster.DowngradeAsync(1));
+
+        await cluster.AssertEqualStatesAsync();
+    }
+
+    [Fact]
+    public async Task New_cluster_starts_at_the_highest_level_and_refuses_the_old_build()
+    {
+        var baseline = await OlderVersionBuild.GetOrBuildAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: cluster => cluster.LimitConfigToInitialMembers(1),
+            membersToStart: 1
+        );
+        var status = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, "v1/cluster");
+        Assert.Equal(OrdoModules.MaxFeatureLevel, status.BodyJson.GetProperty("featureLevel").GetInt32());
+
+        cluster.SetMemberExecutable(baseline.ExecutablePath, 2);
+        cluster.StartMember(2, "ordo-all.json");
+        var old = cluster.GetMemberClient(2);
+        await Eventually.TrueAsync("member 2 runs", async () =>
+            await old.TrySendAsync(HttpMethod.Get, "v1/cluster") is not null
+        );
+        string[] add =
+        [
+            "cluster",
+            "add",
+            $"127.0.0.1:{old.PeerPort}",
+            "--server",
+            cluster.GetMemberClient(1).ApiAddress,
+        ];
+        var addition = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, add);
+        addition.AssertFailedWithOneErrorLine(ExitCodes.Rejected, "older version");
+
+        await cluster.GetMemberProcess(1).TerminateAndWaitAsync();
+        cluster.SetMemberExecutable(baseline.ExecutablePath, 1);
+        var refusal = await cluster.StartMember(1).WaitForResultAsync();
+        Assert.NotEqual(0, refusal.ExitCode);
+        Assert.Contains(refusal.ErrorLines, line => line.Contains("Run the version that", StringComparison.Ordinal));
+    }
+
+    /// <summary>
+    /// Sends the requests whose handling differs between the builds or the levels through every voter, and then
+    /// compares the states of all members.
+    /// </summary>
+    private static async Task UseChangedRulesAsync(MixedCluster cluster, string prefix)
+    {
+        foreach (var member in cluster.Members.MemberClients.Take(MixedCluster.Standby - 1))
+        {
+            var options = new OrdoClientOptions
+            {
+                Endpoints = [member.ApiAddress],
+                Timeout = Eventually.DefaultTimeout,
+            };
+            await using var client = new OrdoClient(options);
+            await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"));
+        }
+
+        await cluster.AssertEqualStatesAsync();
+    }
+
+    private static async Task UseRegisterAsync(ISequence receipts)
+    {
+        var token = TestContext.Current.CancellationToken;
+        var options = new SequenceOptions
+        {
+            Format = "{yy}/{end:yy}-{id}",
+            Period = NumberPeriod.Year,
+            YearStart = new MonthDay(4, 1),
+        };
+        await receipts.CreateAsync(options, token);
+        var issued = await receipts.NextNumberAsync(new DateOnly(2026, 12, 31), "order", cancellationToken: token);
+        Assert.Equal("26/27-1", issued.Number);
+        await receipts.VoidNumberAsync(issued.Number, "unused", token);
+        await receipts.UpdateAsync(new SequenceUpdate { Format = "R{yyyy}-{id}" }, token);
+    }
+}
