@@ -4,6 +4,7 @@
 import json
 import subprocess
 import sys
+import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -38,8 +39,7 @@ def find_problems() -> Iterator[str]:
     for line, step in listed.items():
         if step not in steps:
             yield f"CHANGELOG.md lacks the upgrade step '{step}' for this break:\n{line}"
-        # StoredDataTests finds the breaks of the data, and their stale entries.
-        if line not in breaks and not line.startswith("data "):
+        if line not in breaks and not is_checked_by_tests(line):
             yield f"This is no break. Remove the line from eng/compatibility/breaks.txt:\n{line}"
 
 
@@ -49,6 +49,15 @@ def find_proto_breaks(baseline: Path) -> Iterator[str]:
     if buf.returncode != BUF_FOUND_VIOLATIONS:
         buf.check_returncode()
     return (f"proto {json.loads(violation)['message']}" for violation in buf.stdout.splitlines())
+
+
+def is_checked_by_tests(line: str) -> bool:
+    """The test that loads an entry of an archive finds its breaks, and rejects the stale lines for that entry."""
+    match line.split():
+        case ["data", archive, entry, _, *_] if (FOLDER / archive).is_file():
+            with tarfile.open(FOLDER / archive) as entries:
+                return entry in entries.getnames()
+    return False
 
 
 def read_listed_breaks() -> dict[str, str]:

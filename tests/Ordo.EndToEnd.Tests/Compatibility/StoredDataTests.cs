@@ -2,8 +2,11 @@ using System.Net;
 
 namespace Ordo.EndToEnd.Tests.Compatibility;
 
-/// <summary>Loads the data and backup that <c>eng/record-baseline</c> stored for each release and backend.</summary>
-/// <remarks>If these tests fail, an upgrade would fail too. Never replace the files of a published release.</remarks>
+/// <summary>
+/// Loads the archives of 1.0.0-rc.1 in this folder. Unlike those of <see cref="StoredAnswersTests"/>, they are dated in
+/// the past, so their keys, sessions and leases expire after they have loaded. The tests read only what never expires.
+/// </summary>
+/// <remarks>If these tests fail, an upgrade would fail too. Never replace the archives.</remarks>
 public sealed class StoredDataTests
 {
     private static readonly string Folder = Repository.GetFullPath("tests/Ordo.EndToEnd.Tests/Compatibility");
@@ -12,25 +15,16 @@ public sealed class StoredDataTests
     /// <summary>The names that start with these prefixes are stored in the snapshot and in the log after it.</summary>
     private static readonly string[] Prefixes = ["snapshot", "log"];
 
-    public static TheoryData<string> Archives =>
-        [.. new DirectoryInfo(Folder).GetFiles("*.tar.gz").Select(file => file.Name)];
+    public static TheoryData<string> Archives => ["1.0.0-rc.1-raft.tar.gz", "1.0.0-rc.1-etcd.tar.gz"];
 
     [Theory]
     [MemberData(nameof(Archives))]
     public async Task Data_directory_of_an_earlier_release_continues_its_sequences(string archive)
     {
-        await using var etcd = await StartEtcdIfUsedAsync(archive);
-        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
-        etcd?.ConfigureAsOrdoBackend(cluster);
-        await ExtractAsync(archive, "member-1", cluster);
-        if (etcd is not null)
-        {
-            await ExtractAsync(archive, "etcd.db", cluster);
-            await etcd.RestartFromSnapshotAsync(Path.Combine(cluster.WorkingDirectory, "etcd.db"));
-        }
+        await using var stored = new StoredCluster(Path.Combine(Folder, archive));
+        var member = await stored.StartFromAsync(StoredCluster.DataDirectory);
 
-        var member = await StartAndCheckDataAsync(cluster);
-
+        await CheckDataAsync(member);
         foreach (var prefix in Prefixes)
         {
             Assert.Equal("42", GetField(await NextAsync(member, $"{prefix}.ids"), "first"));
@@ -42,37 +36,15 @@ public sealed class StoredDataTests
     [MemberData(nameof(Archives))]
     public async Task Backup_of_an_earlier_release_can_be_restored(string archive)
     {
-        await using var etcd = await StartEtcdIfUsedAsync(archive);
-        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
-        etcd?.ConfigureAsOrdoBackend(cluster);
-        await ExtractAsync(archive, "ordo.backup", cluster);
-        string[] restore = ["restore", "ordo.backup", "--config", "ordo.json", "--data", "member-1"];
-        (await TestChildProcess.RunAsync(cluster.WorkingDirectory, cluster.ExecutablePath, restore)).AssertSuccess();
+        await using var stored = new StoredCluster(Path.Combine(Folder, archive));
+        var member = await stored.StartFromAsync(StoredCluster.Backup);
 
-        var member = await StartAndCheckDataAsync(cluster);
-
+        await CheckDataAsync(member);
         Assert.Equal("sequence-suspended", (await NextAsync(member, "log.ids")).ErrorCode);
     }
 
-    private static async Task<EtcdTestCluster?> StartEtcdIfUsedAsync(string archive) =>
-        archive.EndsWith("-etcd.tar.gz", StringComparison.Ordinal) ? await EtcdTestCluster.StartAsync() : null;
-
-    private static async Task ExtractAsync(string archive, string entry, OrdoServeCluster cluster) =>
-        await TestChildProcess.RunCheckedAsync(
-            "tar",
-            "-C",
-            cluster.WorkingDirectory,
-            "-xf",
-            Path.Combine(Folder, archive),
-            entry
-        );
-
-    private static async Task<MemberHttpClient> StartAndCheckDataAsync(OrdoServeCluster cluster)
+    private static async Task CheckDataAsync(MemberHttpClient member)
     {
-        cluster.StartMember(1);
-        await cluster.WaitUntilReadyAsync();
-        var member = cluster.GetMemberClient(1);
-
         Assert.Equal("unauthenticated", (await member.SendAsync(HttpMethod.Get, "v1/sequences")).ErrorCode);
         foreach (var prefix in Prefixes)
         {
@@ -87,8 +59,6 @@ public sealed class StoredDataTests
             var message = Assert.Single(page.BodyJson.GetProperty("messages").EnumerateArray());
             Assert.Contains("second", message.GetRawText(), StringComparison.Ordinal);
         }
-
-        return member;
 
         Task<MemberHttpResponse> GetAsync(string path) => member.SendAsync(HttpMethod.Get, $"v1/{path}", Authorization);
     }

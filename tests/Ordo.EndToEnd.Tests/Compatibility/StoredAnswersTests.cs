@@ -1,0 +1,81 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Ordo.EndToEnd.Tests.Compatibility;
+
+/// <summary>
+/// Loads every kind of state from each baseline, and expects the answers that its own release gave after loading it.
+/// </summary>
+/// <remarks>
+/// <c>eng/compatibility/record_cluster.py</c> writes the data in the year 2090, so nothing in it expires before then.
+/// </remarks>
+public sealed class StoredAnswersTests
+{
+    private static readonly string[] ArchiveNames = ["raft.tar.gz", "etcd.tar.gz", "restored.tar.gz"];
+
+    public static MatrixTheoryData<string, string> Entries =>
+        new(
+            Baselines.Versions.SelectMany(version => ArchiveNames.Select(name => $"{version}/{name}")),
+            [StoredCluster.DataDirectory, StoredCluster.Backup]
+        );
+
+    [Theory]
+    [MemberData(nameof(Entries))]
+    public async Task Data_of_an_earlier_release_gives_the_same_answers(string archive, string entry)
+    {
+        await using var stored = new StoredCluster(Baselines.GetPath(archive));
+        var member = await stored.StartFromAsync(entry);
+        await using var file = File.OpenRead(await stored.ExtractAsync($"{entry}.json"));
+        var answers = JsonSerializer.Deserialize<StoredAnswer[]>(file, JsonSerializerOptions.Web)!;
+
+        List<string> brokenFacts = [];
+        foreach (var (index, answer) in answers.Index())
+        {
+            var actual = await AskAsync(member, answer);
+            var differences = FindDifferences("", answer.Expected, actual);
+            brokenFacts.AddRange(differences.Select(fact => $"#{index} {answer.Method} {answer.Path} {fact}"));
+        }
+
+        Assert.NotEmpty(answers);
+        Baselines.AssertBreaksAreListed(archive, entry, brokenFacts);
+    }
+
+    private static async Task<JsonNode> AskAsync(MemberHttpClient member, StoredAnswer answer)
+    {
+        using var body = answer.Body is null ? null : JsonContent.Create(answer.Body);
+        var authorization = ("Authorization", $"Bearer {answer.Token}");
+        var response = await member.TrySendAsync(new(answer.Method), $"v1/{answer.Path}", body, authorization);
+        Assert.NotNull(response);
+        return new JsonObject
+        {
+            ["status"] = (int)response.StatusCode,
+            ["response"] = JsonNode.Parse(response.Body.Length > 0 ? response.Body : "{}"),
+        };
+    }
+
+    /// <summary>New fields, and numbers that have become strings, are no differences.</summary>
+    private static IEnumerable<string> FindDifferences(string path, JsonNode? expected, JsonNode? actual) =>
+        (expected, actual) switch
+        {
+            (JsonObject fields, JsonObject actualFields) => fields.SelectMany(field =>
+                FindDifferences($"{path}.{field.Key}", field.Value, actualFields[field.Key])
+            ),
+            (JsonArray items, JsonArray actualItems) when items.Count == actualItems.Count => items.SelectMany(
+                (item, index) => FindDifferences($"{path}[{index}]", item, actualItems[index])
+            ),
+            _ when expected?.ToString() == actual?.ToString() => [],
+            _ => [$"{path} was {Describe(expected)}, and is {Describe(actual)}"],
+        };
+
+    private static string Describe(JsonNode? value) =>
+        value switch
+        {
+            null => "missing",
+            JsonObject => "an object",
+            JsonArray items => $"a list of {items.Count}",
+            _ => value.ToJsonString(),
+        };
+
+    private sealed record StoredAnswer(string Method, string Path, JsonNode? Body, string Token, JsonNode Expected);
+}
