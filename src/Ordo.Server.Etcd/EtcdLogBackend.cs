@@ -260,7 +260,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             _configuration = configuration;
             _requests.Add(new EtcdRequest.UseConfiguration(configuration));
 
-            // Trimming leaves two members that hold the state. An outdated list is thus safe for only one removal.
+            // Trimming may leave only two members with the state. An outdated list is thus safe for only one removal.
             _stateHolders = [];
         }
     }

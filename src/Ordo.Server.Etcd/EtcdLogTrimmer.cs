@@ -3,7 +3,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Etcd;
 
-/// <summary>Deletes a batch from etcd once two members hold it in their snapshots.</summary>
+/// <summary>Deletes a batch from etcd once a majority of the members hold it in their snapshots.</summary>
 internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext context)
 {
     private long _trimmedUpToRevision = EtcdLogMachine.RestoredStateRevision;
@@ -11,8 +11,8 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
     private string OwnKey => EtcdReadResult.GetCoveredKey(context.LocalHandshake.From);
 
     /// <summary>
-    /// Returns the revision before which the log may be deleted. One copy is not enough, because its disk could be
-    /// lost. Waiting for all members would let a dead one fill etcd. A cluster of one has no choice.
+    /// Returns the revision before which the log may be deleted. With a majority, the data survives the loss of
+    /// any minority of the disks, as with Raft. Waiting for all members would let a dead one fill etcd.
     /// </summary>
     /// <remarks>
     /// A member that waits to join does not count, so replacing a dead member frees the space. A permanent learner does
@@ -22,8 +22,10 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
     {
         var revisions = configuration
             .Members.Where(entry => entry is { ShouldBeVoter: true, IsWaitingToJoin: false })
-            .Select(entry => result.GetCoveredRevision(entry.Id) ?? 0);
-        return revisions.OrderDescending().Take(HealthRules.MembersNeededToTrim).Last();
+            .Select(entry => result.GetCoveredRevision(entry.Id) ?? 0)
+            .OrderDescending()
+            .ToList();
+        return revisions[HealthRules.CountMembersNeededToTrim(revisions.Count) - 1];
     }
 
     /// <summary>Writes this member's revision at startup, even if etcd holds a higher one.</summary>

@@ -50,6 +50,17 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
+    public void Health_on_etcd_warns_if_no_majority_can_save_the_log()
+    {
+        const string Warning =
+            "The log cannot be trimmed without 3 of the 5 members, so it will fill etcd. If member 3 will not return, "
+            + "run 'ordo cluster remove 3' or 'ordo cluster replace 3'.";
+
+        AssertHealth(ClusterHealth.Degraded, "5 is unreachable.", CreateInfo([Working, Working, null, null]), OnEtcd);
+        AssertHealth(ClusterHealth.Degraded, Warning, CreateInfo([Working, null, null, null]), OnEtcd);
+    }
+
+    [Fact]
     public void Members_on_etcd_are_neither_followers_nor_learners() =>
         Assert.All(CreateStatus(CreateInfo([Working]), OnEtcd).Members, member =>
             Assert.Equal(MemberRole.Member, member.Role)

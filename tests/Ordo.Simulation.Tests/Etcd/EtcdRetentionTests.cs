@@ -9,10 +9,13 @@ public sealed class EtcdRetentionTests
 {
     [Theory]
     [InlineData(new[] { 20 }, 20)]
+    [InlineData(new[] { 20, 10 }, 10)]
     [InlineData(new[] { 20, 0, 0 }, 0)]
     [InlineData(new[] { 20, 0, 30 }, 20)]
-    [InlineData(new[] { 10, 50, 20, 40, 30 }, 40)]
-    public void Log_is_trimmed_only_as_far_as_two_members_have_saved_it(int[] savedRevisions, long logStart)
+    [InlineData(new[] { 10, 40, 20, 30 }, 20)]
+    [InlineData(new[] { 0, 50, 0, 40, 0 }, 0)]
+    [InlineData(new[] { 10, 50, 20, 40, 30 }, 30)]
+    public void Log_is_trimmed_only_as_far_as_a_majority_has_saved_it(int[] savedRevisions, long logStart)
     {
         MemberId[] members = [.. Enumerable.Range(1, savedRevisions.Length).Select(id => new MemberId(id))];
         var configuration = ClusterConfiguration.CreateInitial(

@@ -46,7 +46,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory();
 
     /// <summary>
-    /// The number of log keys that were deleted because two members' snapshots contain their commands.
+    /// The number of log keys that were deleted because the snapshots of a majority contain their commands.
     /// </summary>
     public long TrimmedKeyCount { get; private set; }
 
@@ -136,7 +136,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         );
 
     /// <summary>
-    /// Deletes a log key once two members have a snapshot that includes the key's commands. A delayed put can create a
+    /// Deletes a log key once a majority has a snapshot that includes the key's commands. A delayed put can create a
     /// deleted key again.
     /// </summary>
     private void TrimKeysCoveredBySnapshots(ClusterConfiguration configuration)

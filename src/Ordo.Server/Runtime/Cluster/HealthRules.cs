@@ -8,8 +8,11 @@ internal static class HealthRules
 {
     private const double MiB = 1024 * 1024;
 
-    /// <summary>On etcd, the log is trimmed only as far as this many members hold it in their snapshots.</summary>
-    public const int MembersNeededToTrim = 2;
+    /// <summary>
+    /// Returns how many members must hold the log in their snapshots before it is trimmed from etcd. This is a
+    /// majority, and so at least two unless the cluster has only one member.
+    /// </summary>
+    public static int CountMembersNeededToTrim(int memberCount) => (memberCount / 2) + 1;
 
     public static ClusterHealth GetHealth(ClusterStatus cluster)
     {
@@ -89,15 +92,16 @@ internal static class HealthRules
             .ToList();
         var missing = joined.FindAll(member => member.Role == MemberRole.Unreachable);
         var presentCount = joined.Count - missing.Count;
+        var neededCount = CountMembersNeededToTrim(joined.Count);
         var hasState = joined.Except(missing).Any(member => member.SnapshotTransfer is null);
-        if (!cluster.Backend.IsExternal || !hasState || missing.Count == 0 || presentCount >= MembersNeededToTrim)
+        if (!cluster.Backend.IsExternal || !hasState || missing.Count == 0 || presentCount >= neededCount)
         {
             return null;
         }
 
         var id = missing[0].Id;
-        return $"The log cannot be trimmed without a second member, so it will fill etcd. If member {id} will not "
-            + $"return, run 'ordo cluster remove {id}' or 'ordo cluster replace {id}'.";
+        return $"The log cannot be trimmed without {neededCount} of the {joined.Count} members, so it will fill etcd. "
+            + $"If member {id} will not return, run 'ordo cluster remove {id}' or 'ordo cluster replace {id}'.";
     }
 
     private static bool IsWorking(ClusterMemberInfo member) => FindProblem(member) is null;
