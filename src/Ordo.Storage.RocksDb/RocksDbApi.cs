@@ -152,9 +152,9 @@ internal static unsafe partial class RocksDbApi
     public static partial void CompactRange(
         nint database,
         nint family,
-        nint start,
+        ReadOnlySpan<byte> start,
         nint startLength,
-        nint end,
+        ReadOnlySpan<byte> end,
         nint endLength
     );
 

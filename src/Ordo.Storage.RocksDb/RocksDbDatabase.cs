@@ -298,13 +298,33 @@ internal sealed class RocksDbDatabase : IDisposable
     }
 
     /// <summary>Rewrites tables without their deleted items, on another thread. A failure loses no item.</summary>
-    public void StartCompaction(List<HistoryTable> tables)
+    /// <param name="messageRanges">If not null, only message files with items in these ranges are rewritten.</param>
+    public void StartCompaction(
+        List<HistoryTable> tables,
+        IEnumerable<(HistoryKey First, HistoryKey Last)>? messageRanges
+    )
     {
         _compaction = new Thread(() => tables.ForEach(Compact)) { IsBackground = true, Name = "ordo-compaction" };
         _compaction.Start();
 
-        void Compact(HistoryTable table) =>
-            RocksDbApi.CompactRange(_handle, _families[(int)table], start: 0, startLength: 0, end: 0, endLength: 0);
+        void Compact(HistoryTable table)
+        {
+            if (table != HistoryTable.Messages || messageRanges is null)
+            {
+                RocksDbApi.CompactRange(_handle, _families[(int)table], start: default, 0, end: default, 0);
+                return;
+            }
+
+            // A rewritten file loses the deleted messages of all topics, so many later ranges are already empty.
+            var lower = new byte[RocksDbItems.KeyBytes];
+            var upper = new byte[RocksDbItems.KeyBytes];
+            foreach (var (first, last) in messageRanges.Where(range => MayHaveMessages(range.First, range.Last)))
+            {
+                RocksDbItems.WriteKey(lower, first);
+                RocksDbItems.WriteKey(upper, last);
+                RocksDbApi.CompactRange(_handle, _families[(int)table], lower, lower.Length, upper, upper.Length);
+            }
+        }
     }
 
     public void Dispose()
@@ -324,6 +344,18 @@ internal sealed class RocksDbDatabase : IDisposable
         Array.ForEach(_options, RocksDbApi.DestroyOptions);
         Array.ForEach(_filters, RocksDbApi.DestroyFilter);
         _directory.Dispose();
+    }
+
+    private bool MayHaveMessages(HistoryKey first, HistoryKey last)
+    {
+        try
+        {
+            return Read(HistoryTable.Messages, first, last, maxCount: 0).Next is not null;
+        }
+        catch (HistoryReadException)
+        {
+            return true; // The compaction then fails too, and the scrub reports the damage.
+        }
     }
 
     private void Open(IReadOnlyList<SnapshotFile> files)

@@ -39,6 +39,14 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     private volatile HistoryRetention _retention = HistoryRetention.All;
     private HistoryCounts _retainedCounts;
     private List<HistoryTable> _savedTablesWithSurplus = [];
+    private List<HistoryTable> _savedTablesWithDeletedItems = [];
+    private bool _isPurgeRequested;
+
+    /// <summary>The tables whose deleted items must go. A table stays here until its rewrite has been saved.</summary>
+    private List<HistoryTable> _tablesToPurge = [];
+
+    /// <summary>Those of <see cref="_tablesToPurge"/> whose rewrite has started in the current database.</summary>
+    private List<HistoryTable> _tablesBeingPurged = [];
     private long _reclaimCallCount;
     private long _urgentPauseEnd;
     private bool _isWritable;
@@ -98,6 +106,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             _retention = retention;
             _retainedCounts = counts;
             _savedTablesWithSurplus = [.. Tables.Where(HasSurplus)];
+            _savedTablesWithDeletedItems = [.. Tables.Where(HasItemsToPurge)];
 
             // A busy topic often has a brief surplus, which ends without a rewrite when its oldest file is deleted.
             if (!_savedTablesWithSurplus.Contains(HistoryTable.Messages))
@@ -106,6 +115,8 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             }
         }
     }
+
+    public void RequestPurge() => Volatile.Write(ref _isPurgeRequested, true);
 
     public bool ReclaimSpace(bool isUrgent)
     {
@@ -123,22 +134,37 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             }
 
             // The snapshot's links keep the files that a compaction has replaced, until the next save.
-            if (!_savedTablesWithSurplus.TrueForAll(HasSurplus) || (isUrgent && database.HasReplacedFiles))
+            if (
+                _tablesBeingPurged.Count > 0
+                || !_savedTablesWithSurplus.TrueForAll(HasSurplus)
+                || (isUrgent && database.HasReplacedFiles)
+            )
             {
                 return true;
+            }
+
+            if (Interlocked.Exchange(ref _isPurgeRequested, false))
+            {
+                _tablesToPurge = [.. _savedTablesWithDeletedItems];
             }
 
             // Only a save can replace the database with one that is able to rewrite.
             if (!_isWritable || database.HasFailedCompaction)
             {
-                return _savedTablesWithSurplus.Count > 0 || (isUrgent && Tables.Any(HasUrgentSurplus));
+                return _savedTablesWithSurplus.Count > 0
+                    || _tablesToPurge.Count > 0
+                    || (isUrgent && Tables.Any(HasUrgentSurplus));
             }
 
             var tables = ChooseTablesToRewrite(isUrgent && _reclaimCallCount >= _urgentPauseEnd);
             if (tables.Count > 0)
             {
                 tables.ForEach(table => _pauseStartByTable[table] = _reclaimCallCount);
-                database.StartCompaction(tables);
+                _tablesBeingPurged = [.. tables.Intersect(_tablesToPurge)];
+
+                // A purge leaves the other message files alone, so that an incremental backup can reuse them.
+                var isPurgingMessages = _tablesBeingPurged.Contains(HistoryTable.Messages);
+                database.StartCompaction(tables, isPurgingMessages ? _retention.GetDeletedMessageRanges() : null);
             }
 
             return false;
@@ -215,6 +241,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
         }
 
         // Count first. If a compaction ended between the checkpoint and the count, the saved surplus would be missed.
+        var hasRewriteEnded = !database.IsCompacting;
         SetRetention(update.Retention, update.Counts);
         _savedFiles = database.Checkpoint(snapshots, stop);
         _savedFilesHold.Dispose();
@@ -228,6 +255,12 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
         if (!_isWritable)
         {
             _urgentPauseEnd = _reclaimCallCount + MinPauseCalls;
+        }
+
+        if (hasRewriteEnded)
+        {
+            _tablesToPurge.RemoveAll(table => _isWritable && _tablesBeingPurged.Contains(table));
+            _tablesBeingPurged = [];
         }
 
         IEnumerable<HistoryItem> GetRetainedItems(FrozenTail tail, HistoryTable table) =>
@@ -266,6 +299,10 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             : IHistoryStore.HasSurplus(table, count, _retainedCounts.Get(table));
     }
 
+    /// <remarks>An expiring key is only a digest, and its table nearly always has some that have expired.</remarks>
+    private bool HasItemsToPurge(HistoryTable table) =>
+        table != HistoryTable.ExpiringKeys && _database?.Measure(table).Count > _retainedCounts.Get(table);
+
     /// <summary>Estimates the uncompressed size of a table, and of the items in it that are not deleted.</summary>
     private (long StoredBytes, long RetainedBytes) EstimateSize(HistoryTable table)
     {
@@ -287,6 +324,11 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     /// <summary>Keeps a series of small deletions from rewriting the registers of all users again and again.</summary>
     private bool IsRewriteDue(HistoryTable table)
     {
+        if (_tablesToPurge.Contains(table) && _reclaimCallCount >= _urgentPauseEnd)
+        {
+            return true;
+        }
+
         var itemCount = table is HistoryTable.ExpiringKeys or HistoryTable.Messages ? 0 : _retainedCounts.Get(table);
         var pause = Math.Max(MinPauseCalls, itemCount / ItemsPerPauseCall);
         var hasPaused = !_pauseStartByTable.TryGetValue(table, out var last) || _reclaimCallCount - last >= pause;
@@ -306,6 +348,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
         }
 
         _isWritable = database is { IsReadOnly: false };
+        _tablesBeingPurged = [];
         replaced?.Dispose();
     }
 

@@ -30,6 +30,17 @@ public sealed class Member
     /// </summary>
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// Deleted history must be absent from a backup after a day. This interval leaves half of that for the rewrite.
+    /// </summary>
+    private static readonly TimeSpan PurgeInterval = TimeSpan.FromHours(12);
+
+    /// <summary>
+    /// A member does not know how long the files of a loaded or received snapshot have held deleted items. It therefore
+    /// purges them soon, but first has time to apply and save the deletions in its log.
+    /// </summary>
+    private static readonly TimeSpan FirstPurgeDelay = TimeSpan.FromMinutes(2);
+
     private readonly StepContext _step;
     private readonly AppliedState _applied;
     private readonly ProposalQueue _proposals;
@@ -49,6 +60,7 @@ public sealed class Member
     private readonly LogApplier _applier;
     private readonly StatusReporter _status;
     private Instant _nextScrubAt;
+    private Instant _nextPurgeAt;
     private bool _isInStep;
     private bool _isDraining;
 
@@ -82,6 +94,7 @@ public sealed class Member
         _applier = new(_step, _applied, LogBackend, _proposals, _cluster, _disk, _snapshots, _logReleaser, _repair);
         _status = new(_step, _applied, LogBackend, _health, _cluster, _disk, _snapshots, _fetcher);
         _status.LastFlushedRecord = recovered.IncarnationRecord;
+        _nextPurgeAt = start.Now + FirstPurgeDelay;
         if (recovered.HistoryDamage is { } damage)
         {
             _repair.OnDamageFound(damage);
@@ -373,6 +386,7 @@ public sealed class Member
             case SnapshotInstalledInput installed:
                 _fetcher.OnEnded(retryAt: Now);
                 _applier.InstallSnapshot(installed);
+                _nextPurgeAt = Instant.Min(_nextPurgeAt, Now + FirstPurgeDelay);
                 break;
             default:
                 LogBackend.HandleInput(input);
@@ -399,6 +413,12 @@ public sealed class Member
         {
             _nextScrubAt = Now + ScrubInterval;
             Effects.ShouldScrub = true;
+        }
+
+        if (Now >= _nextPurgeAt)
+        {
+            _nextPurgeAt = Now + PurgeInterval;
+            Effects.ShouldPurgeHistory = true;
         }
 
         _repair.StartFileCheckIfDue();

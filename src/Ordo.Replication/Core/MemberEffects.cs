@@ -60,6 +60,9 @@ public sealed class MemberEffects
     /// </summary>
     public bool IsReclaimUrgent { get; set; }
 
+    /// <summary>Whether to call <see cref="IHistoryStore.RequestPurge"/>.</summary>
+    public bool ShouldPurgeHistory { get; set; }
+
     /// <summary>
     /// Whether to verify the whole snapshot and log. A member with damaged history requests this from time to time,
     /// because the read error may have been temporary. Report the result with <see cref="FilesCheckedInput"/>.
@@ -194,6 +197,7 @@ public sealed class MemberEffects
         HistoryStoresToClose.Clear();
         ShouldScrub = false;
         IsReclaimUrgent = false;
+        ShouldPurgeHistory = false;
         ShouldCheckFiles = false;
         ShouldReload = false;
         LogToRelease = null;

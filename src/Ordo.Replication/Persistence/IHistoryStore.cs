@@ -31,6 +31,12 @@ public interface IHistoryStore : IHistoryReader, IDisposable
     /// </returns>
     bool ReclaimSpace(bool isUrgent);
 
+    /// <summary>
+    /// Makes <see cref="ReclaimSpace"/> remove all deleted messages, records and permanent keys that the latest
+    /// snapshot still holds, however few they are.
+    /// </summary>
+    void RequestPurge();
+
     /// <summary>Returns whether a table holds enough deleted items that it should be rewritten without them.</summary>
     /// <remarks>
     /// Expiring keys and messages are deleted all the time, so their tables are rewritten only when they are more than
@@ -61,6 +67,8 @@ internal sealed class DamagedHistoryStore(string damage) : IHistoryStore
     public void SetRetention(HistoryRetention retention, HistoryCounts counts) { }
 
     public bool ReclaimSpace(bool isUrgent) => false;
+
+    public void RequestPurge() { }
 
     public void Dispose() { }
 }

@@ -327,6 +327,9 @@ public sealed class MemberStorage : IDisposable
     /// <inheritdoc cref="IHistoryStore.ReclaimSpace"/>
     public bool ReclaimHistorySpace(bool isUrgent) => _historyStores is [var store] && store.ReclaimSpace(isUrgent);
 
+    /// <inheritdoc cref="IHistoryStore.RequestPurge"/>
+    public void RequestHistoryPurge() => Array.ForEach(_historyStores, store => store.RequestPurge());
+
     /// <summary>Verifies a state against its hash to detect memory corruption, and saves it as a snapshot.</summary>
     public void SaveSnapshot(SnapshotToSave snapshot, CancellationToken stop = default)
     {

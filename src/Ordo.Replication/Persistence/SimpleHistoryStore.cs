@@ -66,6 +66,9 @@ public sealed class SimpleHistoryStore : IHistoryStore
     /// <remarks>This store removes deleted items while it saves.</remarks>
     public bool ReclaimSpace(bool isUrgent) => false;
 
+    /// <remarks>Only real disks need a purge, because only their files reach a backup.</remarks>
+    public void RequestPurge() { }
+
     public void Dispose()
     {
         _hold?.Dispose();

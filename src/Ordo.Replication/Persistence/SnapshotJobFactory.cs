@@ -59,6 +59,11 @@ public sealed class SnapshotJobFactory(
     /// </summary>
     public IEnumerable<Action> GetReadJobs(MemberEffects effects)
     {
+        if (effects.ShouldPurgeHistory)
+        {
+            yield return storage.RequestHistoryPurge;
+        }
+
         // Only one scrub job is queued at a time, so that they do not pile up on a slow disk.
         if (effects.ShouldScrub && !_isScrubbing)
         {

@@ -44,6 +44,8 @@ internal sealed class FailingHistoryStore(IHistoryStore store, SimulationWorld w
 
     public bool ReclaimSpace(bool isUrgent) => store.ReclaimSpace(isUrgent);
 
+    public void RequestPurge() => store.RequestPurge();
+
     public void Dispose() => store.Dispose();
 
     private void FailSometimes(double chance)

@@ -72,6 +72,64 @@ public sealed class RocksDbReclaimTests : IDisposable
         Assert.Equal(callCount, await CountCallsUntilSaveIsDueAsync(isUrgent));
     }
 
+    [Theory]
+    [InlineData(HistoryTable.Messages)]
+    [InlineData(HistoryTable.Records)]
+    public async Task Purge_removes_a_single_deleted_item_without_a_pause(HistoryTable table)
+    {
+        _driver.Add(table, stamp: 1, count: 1);
+        _driver.Add(table, stamp: 2, count: 1);
+        _driver.Add(table, stamp: 3, count: 100);
+        _driver.FreezeAndSave();
+
+        // The first purge leaves the messages on the last level, and starts the pause for the records.
+        foreach (var (watermark, retainedCount) in new[] { (2, 101), (3, 100) })
+        {
+            DeleteBefore(watermark);
+            _driver.Store.RequestPurge();
+            Assert.Equal(2, await CountCallsUntilSaveIsDueAsync(isUrgent: false));
+            _driver.FreezeAndSave();
+            Assert.Equal(retainedCount, _driver.CountStored(table));
+        }
+
+        _driver.Store.RequestPurge();
+        Assert.Null(await CountCallsUntilSaveIsDueAsync(isUrgent: false));
+    }
+
+    [Fact]
+    public async Task Purge_keeps_the_message_files_that_have_no_deleted_item()
+    {
+        _driver.LastScope = 2;
+        _driver.Watermarks[2] = 0;
+        _driver.Add(HistoryTable.Messages, new HistoryItem(new HistoryKey(2, 0, 1), Stamp: 1, new byte[1000]));
+        SaveAndDelete(HistoryTable.Messages, deletedCount: 1, retainedCount: 0, valueBytes: 20);
+        await PurgeAsync();
+        var untouched = Assert.Single(_driver.SavedTables);
+        _driver.Add(HistoryTable.Messages, stamp: 2, count: 1);
+        _driver.FreezeAndSave();
+        DeleteBefore(3);
+
+        await PurgeAsync();
+
+        Assert.Equal(untouched, Assert.Single(_driver.SavedTables));
+    }
+
+    [Fact]
+    public async Task Purge_is_repeated_if_a_failed_save_loses_its_rewrite()
+    {
+        SaveAndDelete(HistoryTable.Messages, deletedCount: 1, retainedCount: 100, valueBytes: 20);
+        _driver.Store.RequestPurge();
+        Assert.Equal(2, await CountCallsUntilSaveIsDueAsync(isUrgent: false));
+        _driver.Freeze();
+        _driver.FailSave();
+        _driver.FreezeAndSave();
+        Assert.Equal(101, _driver.CountStored(HistoryTable.Messages));
+
+        Assert.Equal(2, await CountCallsUntilSaveIsDueAsync(isUrgent: false));
+
+        Assert.Equal(100, _driver.CountStored(HistoryTable.Messages));
+    }
+
     [Fact]
     public async Task Stamps_of_small_messages_do_not_count_as_deleted_data()
     {
@@ -262,6 +320,13 @@ public sealed class RocksDbReclaimTests : IDisposable
         _driver.Add(table, stamp: 1 + deletedCount, retainedCount, valueBytes);
         _driver.FreezeAndSave();
         DeleteBefore(1 + deletedCount);
+    }
+
+    private async Task PurgeAsync()
+    {
+        _driver.Store.RequestPurge();
+        Assert.NotNull(await CountCallsUntilSaveIsDueAsync(isUrgent: false));
+        _driver.FreezeAndSave();
     }
 
     private void DeleteBefore(long stamp)
