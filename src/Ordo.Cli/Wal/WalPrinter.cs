@@ -81,6 +81,8 @@ internal sealed partial class WalPrinter(TextWriter output)
     {
         var tail = end switch
         {
+            { IsRecordCorrupt: true } =>
+                "; that record is corrupt, so a sole voter will refuse to start, and any other member will discard it",
             { HasPartialRecord: true } =>
                 $"; the member will discard a partly written record of {end.TornTailBytes} bytes when it next starts",
             { TornTailBytes: > 0 } =>

@@ -48,10 +48,7 @@ public static class MemberRecovery
         target.CopyFiles(historyFiles, snapshots.Read, onProgress);
         target.AttachHistory(state, historyFiles);
 
-        var configurationInSnapshot = state.EncodedClusterConfiguration.IsEmpty
-            ? configuration
-            : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
-        var committed = GetCommittedEntries(log, identity.MemberIdWithGeneration, configurationInSnapshot.Membership);
+        var committed = GetCommittedEntries(log, identity, state);
         foreach (var entry in committed.Span)
         {
             if (entry.Kind == EntryKind.Command)
@@ -75,7 +72,7 @@ public static class MemberRecovery
         var identity = LoadIdentity(disk, path);
         var clusterId = identity.Configuration!.ClusterId;
         var (_, log) = MemberStorage.ReadLog(disk, new StorageIdentity(clusterId, identity.Member));
-        var committed = GetCommittedEntries(log, identity.MemberIdWithGeneration, identity.Configuration.Membership);
+        var committed = GetCommittedEntries(log, identity, state: null);
         var commands = committed.ToArray().Where(entry => entry.Kind == EntryKind.Command);
         return (clusterId, commands.Select(entry => entry.Index).LastOrDefault(log.SnapshotIndex));
     }
@@ -107,22 +104,14 @@ public static class MemberRecovery
     /// entries at the same indexes. That cannot happen if this member is the only voter at the end of its log, because
     /// nothing can be committed without it.
     /// </remarks>
-    /// <param name="membership">The membership that applies unless an entry changes it.</param>
     private static ReadOnlyMemory<RaftEntry> GetCommittedEntries(
         RaftRecoveredState log,
-        MemberId self,
-        Membership membership
+        DirectoryIdentity identity,
+        OrdoState? state
     )
     {
-        foreach (var entry in log.Entries.Span)
-        {
-            if (entry.Kind == EntryKind.ConfigurationChange)
-            {
-                membership = Membership.Read(entry.Command.Span);
-            }
-        }
-
-        if (membership.Voters is [var voter] && voter == self)
+        var membership = LogReplay.FindLastMembership(log, state, identity.Configuration!);
+        if (membership.Voters is [var voter] && voter == identity.MemberIdWithGeneration)
         {
             return log.Entries;
         }

@@ -199,6 +199,7 @@ public enum LifecycleEvent
     Joined = 23,
     Corrupt = 25,
     Quarantined = 26,
+    RecordDiscarded = 27,
     Reloading = 90,
 }
 

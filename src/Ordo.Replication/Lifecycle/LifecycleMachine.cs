@@ -246,6 +246,11 @@ public sealed partial class LifecycleMachine
     /// <summary>Reports that <see cref="LifecycleEffect.OpenStorage"/> has succeeded.</summary>
     public void OnStorageOpened(RecoveredState recovered, Instant now)
     {
+        if (recovered.DiscardedRecord is { } discarded)
+        {
+            Effects.Enqueue(_messages.DescribeDiscardedRecord(discarded));
+        }
+
         if (_phase == LifecyclePhase.Recovering)
         {
             _stateAwaitingIncarnation = recovered;

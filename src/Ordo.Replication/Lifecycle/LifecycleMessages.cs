@@ -1,3 +1,5 @@
+using Ordo.Storage;
+
 namespace Ordo.Replication;
 
 /// <summary>Explains the state of a data directory to operators and clients.</summary>
@@ -101,6 +103,18 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
     public LifecycleEffect.Notify DescribeCorruption(string corruption) =>
         new(LifecycleEvent.Corrupt, $"{Directory}: {corruption} The directory has not been changed. {RejoinAdvice}");
+
+    public LifecycleEffect.Notify DescribeDiscardedRecord(LogEndItem end) =>
+        new(
+            LifecycleEvent.RecordDiscarded,
+            $"Discarded the invalid last log record {end.NextRecordNumber} at offset {end.Offset} of '{end.FileName}' "
+                + $"in {Directory}. "
+                + (
+                    end.IsRecordCorrupt
+                        ? "An interrupted write cannot explain the damage, so check the disk."
+                        : "This is normal after a crash or a power loss. Otherwise, check the disk."
+                )
+        );
 
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
         new(

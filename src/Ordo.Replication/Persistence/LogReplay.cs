@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -82,6 +83,29 @@ internal sealed class LogReplay(SnapshotManifest? snapshot)
         return new RaftRecoveredState(_term, _votedFor, index, term, GetEntriesAfter(index, term), _commitIndex);
     }
 
+    /// <summary>Returns the membership that applies at the end of a log.</summary>
+    /// <param name="state">The state in the snapshot that precedes the log, if it is loaded.</param>
+    /// <param name="configuration">Applies if neither the snapshot nor the log has a configuration.</param>
+    public static Membership FindLastMembership(
+        RaftRecoveredState log,
+        OrdoState? state,
+        ClusterConfiguration configuration
+    )
+    {
+        var membership = state is { EncodedClusterConfiguration: { IsEmpty: false } encoded }
+            ? ClusterConfigurationCodec.ReadLogEntry(encoded.Span).Membership
+            : configuration.Membership;
+        foreach (var entry in log.Entries.Span)
+        {
+            if (entry.Kind == EntryKind.ConfigurationChange)
+            {
+                membership = Membership.Read(entry.Command.Span);
+            }
+        }
+
+        return membership;
+    }
+
     /// <summary>Returns the replayed entries in a range that includes both ends.</summary>
     public RaftLog GetEntries(LogIndex first, LogIndex last)
     {
@@ -112,4 +136,7 @@ public sealed record RecoveredState(
 {
     /// <summary>Why the history could not be opened, or null. Every read of such a history fails.</summary>
     public string? HistoryDamage { get; init; }
+
+    /// <summary>The invalid last record that recovery has erased, or null.</summary>
+    public LogEndItem? DiscardedRecord { get; init; }
 }

@@ -64,24 +64,44 @@ public sealed class MemberStorage : IDisposable
         Snapshots = SnapshotStore.Open(disk, identity, Math.Min(SnapshotChunk.MaxLength, options.SegmentBytes));
         var state = LoadLatestState(Snapshots, modules, configuration);
         var replay = new LogReplay(Snapshots.Latest);
-        _wal = WriteAheadLog.Open(disk, identity, options, scanned =>
-        {
-            var record = DecodeRecord(scanned.RecordNumber, scanned.Payload);
-            replay.ReplayRecord(record);
-            TrackRecord(scanned.Position, record);
-        });
-        _recoveredState = replay.BuildRecoveredState(
+        LogEndItem? discardedRecord = null;
+        _wal = WriteAheadLog.Open(disk, identity, options, OnRecord, OnDiscarding);
+        var recovered = replay.BuildRecoveredState(
             state,
             identity.Member,
             _wal.LastRecordNumber + 1,
             random,
             baseIncarnation
         );
+        _recoveredState = recovered with { DiscardedRecord = discardedRecord };
 
         // Recover deletes the files that the snapshot's manifest does not list, so it must come last. If the manifest
         // were outdated and did not fit the log, the code above would have thrown, and those files could still be
         // needed.
         Snapshots.Recover();
+
+        void OnRecord(ScannedRecord scanned)
+        {
+            var record = DecodeRecord(scanned.RecordNumber, scanned.Payload);
+            replay.ReplayRecord(record);
+            TrackRecord(scanned.Position, record);
+        }
+
+        void OnDiscarding(LogEndItem end)
+        {
+            if (end.IsRecordCorrupt && HasOnlyCopyOfLog(identity.Member, replay, state, configuration))
+            {
+                throw new MemberInvariantException(
+                    $"'{end.FileName}' is damaged at offset {end.Offset}: record {end.NextRecordNumber} does not match "
+                        + "its checksum, and an interrupted write cannot explain that. This member is the only voter, "
+                        + "so it could repeat numbers if it started without that record. Nothing was changed. Check "
+                        + "the disk, move the data directory aside, and run 'ordo cluster recover' on it. That keeps "
+                        + "all earlier records, and suspends the sequences until you supply the numbers in use."
+                );
+            }
+
+            discardedRecord = end;
+        }
     }
 
     public SnapshotStore Snapshots { get; }
@@ -418,6 +438,17 @@ public sealed class MemberStorage : IDisposable
         _wal.Dispose();
         Array.ForEach(_historyStores, CloseHistoryStore);
     }
+
+    /// <summary>Returns whether the member commits alone. With an external backend, its log has no entries.</summary>
+    private static bool HasOnlyCopyOfLog(
+        MemberId member,
+        LogReplay replay,
+        OrdoState state,
+        ClusterConfiguration? configuration
+    ) =>
+        configuration is { LogBackendName: ClusterConfiguration.DefaultLogBackendName }
+        && LogReplay.FindLastMembership(replay.BuildRaftState(member), state, configuration).Voters is [var voter]
+        && voter.Value == member.Value;
 
     private static LogRecord DecodeRecord(ulong number, ReadOnlyMemory<byte> payload) =>
         LogRecord.TryRead(payload.ToArray())

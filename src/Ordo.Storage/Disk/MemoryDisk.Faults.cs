@@ -10,6 +10,7 @@ public sealed partial class MemoryDisk
     private SeededRandom? _partialFlushRandom;
     private int _writesUntilFailure = -1;
     private int _partialWriteBytes;
+    private int _partialWriteAlignment = 1;
 
     /// <summary>
     /// Makes one file or directory flush fail. The parameter <paramref name="after"/> sets how many flushes succeed
@@ -29,11 +30,13 @@ public sealed partial class MemoryDisk
     /// <summary>
     /// Makes one write fail partway through. The parameter <paramref name="after"/> sets how many writes succeed first.
     /// </summary>
-    public void InjectWriteFailure(int after = 0, int partialBytes = 0)
+    /// <param name="alignment">The partial write is shortened to end at a multiple of this file offset.</param>
+    public void InjectWriteFailure(int after = 0, int partialBytes = 0, int alignment = 1)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         _writesUntilFailure = after;
         _partialWriteBytes = partialBytes;
+        _partialWriteAlignment = alignment;
     }
 
     /// <summary>
@@ -104,7 +107,8 @@ public sealed partial class MemoryDisk
         BeginOperation();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
         {
-            file.Write(offset, bytes[..Math.Min(_partialWriteBytes, bytes.Length)]);
+            var end = (offset + _partialWriteBytes) / _partialWriteAlignment * _partialWriteAlignment;
+            file.Write(offset, bytes[..(int)Math.Clamp(end - offset, 0, bytes.Length)]);
             throw new IOException($"Injected fault: the write to '{name}' failed.");
         }
 

@@ -32,7 +32,7 @@ public sealed record ScannedRecord(
 /// behind. The member overwrites them with zeros when it opens the log.
 /// </param>
 /// <param name="HasPartialRecord">
-/// Whether the next record has a valid header but an invalid payload, which indicates an interrupted write.
+/// Whether the next record can be recognized by its header, but is invalid. Recovery discards it.
 /// </param>
 public sealed record LogEndItem(
     string FileName,
@@ -40,7 +40,13 @@ public sealed record LogEndItem(
     ulong NextRecordNumber,
     long TornTailBytes,
     bool HasPartialRecord
-) : LogScanItem(FileName, Offset);
+) : LogScanItem(FileName, Offset)
+{
+    /// <summary>
+    /// Whether an interrupted write cannot explain the invalid record, so that it may have been acknowledged.
+    /// </summary>
+    public bool IsRecordCorrupt { get; init; }
+}
 
 /// <summary>An error that ended the scan.</summary>
 public sealed record LogErrorItem(string FileName, long Offset, StorageException Error) : LogScanItem(FileName, Offset);

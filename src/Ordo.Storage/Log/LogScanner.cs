@@ -10,6 +10,7 @@ namespace Ordo.Storage;
 internal sealed class LogScanner
 {
     private readonly IDisk _disk;
+    private readonly int _maxPayloadBytes;
     private readonly List<SegmentInfo> _segments = [];
     private byte[] _segmentBuffer = [];
 
@@ -17,9 +18,11 @@ internal sealed class LogScanner
     /// <param name="expected">
     /// The cluster and member that all segments must belong to. If null, the identity in the first segment is used.
     /// </param>
-    public LogScanner(IDisk disk, StorageIdentity? expected)
+    /// <param name="maxPayloadBytes">The limit with which the log was written.</param>
+    public LogScanner(IDisk disk, StorageIdentity? expected, int maxPayloadBytes = WalOptions.DefaultMaxPayloadBytes)
     {
         _disk = disk;
+        _maxPayloadBytes = maxPayloadBytes;
         SegmentHeaderError = ReadHeaders(expected);
     }
 
@@ -105,10 +108,10 @@ internal sealed class LogScanner
     {
         var bytes = LastSegmentContent;
         var seed = segment.Header.RecordChecksumSeed;
-        var hasPartialRecord = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.RecordNumber == number;
+        var hasValidHeader = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.RecordNumber == number;
         var tornBytes = bytes[offset..].LastIndexOfAnyExcept((byte)0) + 1;
         for (
-            var probeOffset = hasPartialRecord ? offset + RecordHeader.Alignment : offset;
+            var probeOffset = hasValidHeader ? offset + RecordHeader.Alignment : offset;
             probeOffset < offset + tornBytes;
             probeOffset += RecordHeader.Alignment
         )
@@ -123,7 +126,11 @@ internal sealed class LogScanner
             }
         }
 
-        return new LogEndItem(segment.FileName, offset, number, tornBytes, hasPartialRecord);
+        var hasPartialRecord = hasValidHeader || RecordHeader.Resembles(bytes[offset..], number);
+        return new LogEndItem(segment.FileName, offset, number, tornBytes, hasPartialRecord)
+        {
+            IsRecordCorrupt = hasValidHeader && !TornWrite.CanExplain(bytes, offset, torn, _maxPayloadBytes),
+        };
     }
 
     private bool TryReadRecord(SegmentHeader segment, int offset, ulong number, out RecordHeader record)

@@ -83,6 +83,23 @@ internal readonly record struct RecordHeader(
             && header.TotalRecordLength <= remainingBytes;
     }
 
+    /// <summary>
+    /// Returns whether bytes look like a damaged or partly written header of a record. The old records in a reused
+    /// segment do not, because their numbers are lower.
+    /// </summary>
+    public static bool Resembles(ReadOnlySpan<byte> bytes, ulong recordNumber)
+    {
+        if (bytes.Length < Size)
+        {
+            return false;
+        }
+
+        var hasMagic = BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Magic;
+        var hasNumber = BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]) == recordNumber;
+        var hasPreviousNumber = BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..]) == recordNumber - 1;
+        return hasMagic ? hasNumber || hasPreviousNumber : hasNumber && hasPreviousNumber;
+    }
+
     /// <summary>Returns whether the payload and padding match the checksum in the header.</summary>
     public bool IsPayloadValid(ReadOnlySpan<byte> segment, int offset) =>
         Crc32C.Compute(segment.Slice(offset + Size, TotalRecordLength - Size)) == PayloadChecksum;

@@ -18,6 +18,9 @@ public sealed partial class WriteAheadLog
     /// A payload is valid only during the callback. All reported records are durable when this method returns. They may
     /// include old records whose segment was being deleted or recycled at the time of a crash.
     /// </remarks>
+    /// <param name="onDiscarding">
+    /// Called before an invalid last record is erased. If it throws, the directory remains unchanged.
+    /// </param>
     /// <exception cref="CorruptLogException">
     /// A flushed record is missing or damaged. The caller must discard the records that it has received.
     /// </exception>
@@ -25,14 +28,15 @@ public sealed partial class WriteAheadLog
         IDisk disk,
         StorageIdentity identity,
         WalOptions options,
-        Action<ScannedRecord> onRecord
+        Action<ScannedRecord> onRecord,
+        Action<LogEndItem>? onDiscarding = null
     )
     {
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(onRecord);
         options.Validate();
-        var scanner = new LogScanner(disk, identity);
+        var scanner = new LogScanner(disk, identity, options.MaxPayloadBytes);
         if (scanner.SegmentHeaderError is { } error)
         {
             throw error;
@@ -52,6 +56,11 @@ public sealed partial class WriteAheadLog
             }
 
             end = item as LogEndItem;
+        }
+
+        if (end is { HasPartialRecord: true })
+        {
+            onDiscarding?.Invoke(end);
         }
 
         var log = new WriteAheadLog(disk, identity, options, new SpareSegmentPool(disk, options.SegmentBytes));
@@ -106,6 +115,14 @@ public sealed partial class WriteAheadLog
             // readable from the page cache, but the kernel will never persist it. Rewriting it makes the flush below
             // take effect. The bytes are identical, so a crash during the write is harmless.
             file.Write(lastRecord.Offset, scanner.LastSegmentContent[(int)lastRecord.Offset..(int)end.Offset]);
+        }
+
+        if (end.HasPartialRecord)
+        {
+            // Invalidate the header first. If a crash erased only the old records after it, the next recovery would
+            // conclude that this record was written over zeros, and could mistake it for a corrupt one.
+            file.Write(end.Offset, new byte[RecordHeader.Alignment]);
+            file.Flush();
         }
 
         ZeroTornTail(file, scanner.LastSegmentContent, end);

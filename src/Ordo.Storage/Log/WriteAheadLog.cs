@@ -14,7 +14,8 @@ namespace Ordo.Storage;
 /// <para>
 /// At most one record is unflushed at any time, so a crash can interrupt only the last write. Recovery treats an
 /// invalid record at the end of the log as such an interrupted write (a torn tail). An invalid record that is followed
-/// by a valid one is corrupt. Only corruption of the last record can be mistaken for a torn tail.
+/// by a valid one is corrupt. Only corruption of the last record can be mistaken for a torn tail, and
+/// <see cref="LogEndItem.IsRecordCorrupt"/> tells the caller when it cannot be one.
 /// </para>
 /// <para>
 /// After a write or flush fails, all further changes throw <see cref="WalFailedException"/>. A full disk does not count
@@ -148,8 +149,8 @@ public sealed partial class WriteAheadLog : IDisposable
     /// the last record is already empty or the segment is full.
     /// </summary>
     /// <remarks>
-    /// Recovery discards a damaged last record as an interrupted write. It reports corruption only if another record
-    /// follows. Call this when the log has been idle for a while, and before a graceful shutdown.
+    /// Damage to the last record can look like an interrupted write, but not once another record follows. Call this
+    /// when the log has been idle for a while, and before a graceful shutdown.
     /// </remarks>
     public void AppendTailMarker()
     {

@@ -54,6 +54,9 @@ public sealed class WalPrinterTests
     {
         var torn = CreateDiskWithSampleLog();
         torn.FlipBits("wal-0000000000000001.log", 272 + 32, 1);
+        Assert.Contains("number 4; that record is corrupt", PrintAsText(torn), StringComparison.Ordinal);
+
+        torn.FlipBits("wal-0000000000000001.log", 272 + 4, 1);
         Assert.EndsWith(
             "at byte 272; the next record will be number 4; "
                 + "the member will discard a partly written record of 35 bytes when it next starts",

@@ -13,6 +13,8 @@ namespace Ordo.Server.Tests.Runtime;
 [Tier(TestTier.Integration)]
 public sealed class MemberHostTests : IDisposable
 {
+    private const int RecordHeaderBytes = 32;
+
     private static readonly TimeSpan LongRequestDeadline = TimeSpan.FromHours(1);
 
     private readonly MemoryDisk _disk = new();
@@ -133,6 +135,50 @@ public sealed class MemberHostTests : IDisposable
         Assert.True((await blockingRead).Value);
         var afterStop = await SubmitNextIdAsync(host);
         Assert.Equal(FailureKind.Unavailable, afterStop.Failure?.Kind);
+    }
+
+    [Fact]
+    public async Task Sole_voter_refuses_to_start_with_a_corrupt_last_record()
+    {
+        await using (var first = await InitializeDirectoryAndStartHostAsync(members: 1))
+        {
+            Assert.Null((await SubmitNextIdAsync(first)).Failure);
+            await _clock.SkipUntilAsync(first.StopAsync());
+        }
+
+        var record = DamageLastRecord(RecordHeaderBytes);
+        var damaged = _disk.ReadAllBytes(record.FileName);
+
+        await using var host = new MemberHost(CreateHostOptions(members: 1), _logger, _disk);
+        host.Start();
+
+        var reason = await host.StopReasonTask.WaitOrTimeoutAsync();
+        Assert.Contains($"record {record.RecordNumber} does not match", reason, StringComparison.Ordinal);
+        Assert.Contains("run 'ordo cluster recover'", reason, StringComparison.Ordinal);
+        Assert.Equal(damaged, _disk.ReadAllBytes(record.FileName));
+        using var import = new SnapshotImport(new MemoryDisk(), SimpleHistoryStore.Open);
+        Assert.Equal(0, MemberRecovery.Read(_disk.Copy(), "data", import).DroppedEntryCount);
+    }
+
+    [Theory]
+    [InlineData(1, 4, "This is normal after a crash")]
+    [InlineData(3, RecordHeaderBytes, "An interrupted write cannot explain the damage")]
+    public async Task Any_other_invalid_last_record_is_discarded_with_a_warning(int members, int offset, string advice)
+    {
+        await using (var first = await InitializeDirectoryAndStartHostAsync(members))
+        {
+            await _clock.SkipUntilAsync(first.StopAsync());
+        }
+
+        var record = DamageLastRecord(offset);
+
+        await using var host = await StartHostOnExistingDirectoryAsync(members);
+
+        var warning = Assert.Single(_logger.GetMessages(LogLevel.Warning), line =>
+            line.StartsWith($"Discarded the invalid last log record {record.RecordNumber} ", StringComparison.Ordinal)
+        );
+        Assert.Contains(advice, warning, StringComparison.Ordinal);
+        await _clock.SkipUntilAsync(host.StopAsync());
     }
 
     [Fact]
@@ -421,6 +467,17 @@ public sealed class MemberHostTests : IDisposable
         var failure = (await SubmitNextIdAsync(host)).Failure!.Value;
         Assert.Equal(FailureKind.Unavailable, failure.Kind);
         Assert.Contains(cause, failure.Reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>Flips a bit of the last record that has a payload, and erases any tail marker after it.</summary>
+    private ScannedRecord DamageLastRecord(int offset)
+    {
+        var record = LogInspector.Read(_disk).OfType<ScannedRecord>().Last(scanned => !scanned.Payload.IsEmpty);
+        var segment = _disk.ReadAllBytes(record.FileName);
+        segment[record.Offset + offset] ^= 1;
+        segment.AsSpan(record.Position.EndOffset).Clear();
+        _disk.SetFileContent(record.FileName, segment);
+        return record;
     }
 
     private async Task<MemberHost> InitializeDirectoryAndStartHostAsync(int members, IDisk? disk = null)

@@ -20,7 +20,7 @@ internal static class DiskFaults
         ),
         new("failing write", context =>
             InjectIOError(context, host =>
-                host.Disk.InjectWriteFailure(context.Random.Next(6), context.Random.Next(600))
+                host.Disk.InjectWriteFailure(context.Random.Next(6), context.Random.Next(600), alignment: 512)
             )
         ),
         new("full disk", InjectFullDisk),

@@ -282,6 +282,7 @@ internal sealed class LifecycleDriver : IAsyncDisposable
             LifecycleEvent.Joined or LifecycleEvent.ClusterCreated => LogLevel.Information,
             LifecycleEvent.Uninitialized when _services.Options.IsInitializedByHost => LogLevel.Debug,
             LifecycleEvent.Uninitialized or LifecycleEvent.Quarantined or LifecycleEvent.Reloading => LogLevel.Warning,
+            LifecycleEvent.RecordDiscarded => LogLevel.Warning,
             _ => LogLevel.Error,
         };
         var eventId = new EventId((int)notice.Event, notice.Event.ToString());

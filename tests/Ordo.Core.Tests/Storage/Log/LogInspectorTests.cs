@@ -26,12 +26,12 @@ public sealed class LogInspectorTests
     }
 
     [Fact]
-    public void Dump_reports_a_torn_tail()
+    public void Dump_reports_a_corrupt_last_record()
     {
         var disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
         disk.FlipBits("wal-0000000000000001.log", 64 + (2 * 72) + 50, 1);
         Assert.Equal(
-            new LogEndItem("wal-0000000000000001.log", 64 + (2 * 72), 3, 72, true),
+            new LogEndItem("wal-0000000000000001.log", 64 + (2 * 72), 3, 72, true) { IsRecordCorrupt = true },
             LogInspector.Read(disk).Last()
         );
     }
