@@ -5,7 +5,10 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Features;
 
 /// <summary>Puts the changes to a sequence into words, for the reports of the CLI and the console.</summary>
-/// <remarks>The sentences are not stored, so they can change without a change of the log's format.</remarks>
+/// <remarks>
+/// The sentences are not stored, so they can change without a change of the log's format. The records outlive the
+/// version that wrote them, so a sentence must not conclude anything from a missing detail.
+/// </remarks>
 internal static class AuditSummary
 {
     /// <summary>Returns whether a change has erased a register, or has altered a period after it was closed.</summary>
@@ -27,11 +30,12 @@ internal static class AuditSummary
             "sequence.purge" => "Purged the sequence. That erased its register, and allows its numbers to repeat.",
             "sequence.advance" => $"Skipped the numbers {Get("from")} to {Get("through")}.",
             "sequence.resume" when Get("suspended") == "true" => "Resumed the sequence after a restore.",
+            "sequence.resume" when Get("suspended") is null => "Resumed the sequence, or raised its counters.",
             "sequence.resume" => "Raised the counters past numbers in use, although the sequence was not suspended.",
             "sequence.close" => $"Closed the period {Get("period")}.",
             "sequence.reopen" => $"Reopened the period {Get("period")}.",
             "sequence.trim" => $"Removed the entries up to and including the period {Get("throughPeriod")}.",
-            "number.void" => $"Voided {Get("number")}.",
+            "number.void" => $"Voided {Get("number") ?? $"the number with the ID {Get("id")}"}.",
             _ => null,
         };
         var sentences = record.Details.Select(detail => DescribeDetail(record.Action, detail.Name, detail.Value));

@@ -24,6 +24,10 @@ public sealed partial class NumberFormat
     private const string AllowedPlaceholdersHint =
         "Use {id}, {id:00000}, {yyyy}, {yy}, {end:yyyy}, {end:yy}, {q}, {MM}, {ww}, {dd}, {series}, {luhn} or {mod97}.";
 
+    private static readonly string InvalidTextError =
+        $"A format must be 1 to {MaxPatternLength} characters without leading or trailing spaces, such as "
+        + "INV-{yyyy}-{id:00000}.";
+
     private static readonly Dictionary<string, FormatSegment> SegmentsByPlaceholder = new(StringComparer.Ordinal)
     {
         ["id"] = new(FormatField.Id, 1),
@@ -87,9 +91,10 @@ public sealed partial class NumberFormat
     /// <summary>
     /// Returns an error message if a format is malformed or could give two numbers the same text, and otherwise null.
     /// </summary>
-    public static string? Validate(string? format, PeriodRule rule) => ParseCore(format, rule).Error;
+    public static string? Validate(string? format, PeriodRule rule) =>
+        RejectInvisibleCharacters(format) ?? ParseCore(format, rule).Error;
 
-    /// <summary>Parses a format that has passed <see cref="Validate"/>.</summary>
+    /// <summary>Parses a format that has passed <see cref="Validate"/>, or that a register has stored.</summary>
     public static NumberFormat Parse(string format, PeriodRule rule) =>
         ParseCore(format, rule) is { Format: { } parsed }
             ? parsed
@@ -117,11 +122,18 @@ public sealed partial class NumberFormat
 
     /// <summary>Checks those rules of <see cref="Validate"/> that do not depend on the register's periods.</summary>
     internal static string? ValidateSyntax(string? format) =>
-        ParseSyntax(format, new PeriodRule(PeriodKind.None)).Error;
+        RejectInvisibleCharacters(format) ?? ParseSyntax(format, new PeriodRule(PeriodKind.None)).Error;
+
+    /// <summary>Works like <see cref="Validate"/>, for a format that a register has stored.</summary>
+    /// <remarks>It may have invisible characters, because removing them would change the issued numbers.</remarks>
+    internal static bool IsValidWhenStored(string format, PeriodRule rule) => ParseCore(format, rule).Error is null;
 
     /// <summary>Returns an example of a number with this ID. No number with this ID is shorter.</summary>
     internal string FormatExample(long id, string? series = null) =>
         CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? series ?? "A" : "").Format(id);
+
+    private static string? RejectInvisibleCharacters(string? text) =>
+        text?.Any(LineSanitizer.IsControlCharacter) == true ? InvalidTextError : null;
 
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {
@@ -134,15 +146,11 @@ public sealed partial class NumberFormat
         if (
             text is not { Length: > 0 and <= MaxPatternLength }
             || text.Trim() != text
-            || text.Any(LineSanitizer.IsControlCharacter)
+            || text.Any(char.IsControl)
             || !IsValidUnicode(text)
         )
         {
-            return (
-                null,
-                $"A format must be 1 to {MaxPatternLength} characters without leading or trailing spaces, such as "
-                    + "INV-{yyyy}-{id:00000}."
-            );
+            return (null, InvalidTextError);
         }
 
         var format = new NumberFormat(text, rule);

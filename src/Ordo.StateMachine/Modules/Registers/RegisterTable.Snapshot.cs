@@ -64,7 +64,7 @@ internal sealed partial class RegisterTable
         var row = NumberFormatRow.Read(ref fields);
         var isValid =
             !fields.HasFailed
-            && NumberFormat.Validate(row.FormatPattern, register.Row.PeriodRule) is null
+            && NumberFormat.IsValidWhenStored(row.FormatPattern, register.Row.PeriodRule)
             && (register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromDate < row.EffectiveFromDate);
         if (isValid)
         {
