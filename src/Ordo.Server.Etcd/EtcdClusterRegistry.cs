@@ -29,7 +29,9 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys)
                 return new ExternalLogState.Occupied(
                     $"The keys under the key prefix '{keys.KeyPrefix}' in etcd have format {version}, which another "
                         + $"version of Ordo wrote. This version reads only format {FormatVersion} and has changed "
-                        + "nothing. Run the version that wrote the keys, or use another prefix (etcd:prefix)."
+                        + "nothing. Run the version that wrote the keys. To upgrade from it, take a backup with its "
+                        + "'ordo backup', stop its members, and run this version's 'ordo restore' with an unused "
+                        + "prefix (etcd:prefix)."
                 );
             }
 
@@ -100,7 +102,8 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys)
             if (result[FormatKey]?.ValueAsNumber is var version and not FormatVersion)
             {
                 return $"The keys under the key prefix '{keys.KeyPrefix}' in etcd have format {version}, but this "
-                    + $"version of Ordo writes format {FormatVersion}. Run the version that wrote the keys.";
+                    + $"version of Ordo writes format {FormatVersion}. Run the version that wrote the keys. If it "
+                    + "lacks this command, stop all its members, and move their data away so that none can return.";
             }
 
             if (result[TerminatedKey] is not null)

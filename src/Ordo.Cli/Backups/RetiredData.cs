@@ -21,6 +21,12 @@ internal static class RetiredData
         {
             return WarnIfNewer(path, backup);
         }
+        catch (FormatTooOldException)
+        {
+            return $"An earlier version of Ordo wrote the data in {path}, so it was not compared with this backup. If "
+                + "the cluster was used after the backup, do not start the restored member. Take a new backup of that "
+                + "data with the earlier version, and restore that one.";
+        }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or StorageException or MemberInvariantException)
         {

@@ -219,6 +219,8 @@ public sealed class MemberDirectory : IDisposable
             throw new MemberInvariantException(PendingRestore.FormatUnfinishedRestoreError(path));
         }
 
+        // Earlier versions wrote the same identity file, so only the log shows that the directory is too old.
+        WriteAheadLog.ThrowIfFormatTooOld(disk);
         var identity = LoadIdentity(disk);
         if (identity is null && (WriteAheadLog.Exists(disk) || names.Any(IDisk.IsSnapshotFile)))
         {

@@ -80,6 +80,7 @@ public sealed class FormatTooOldException(string file, uint foundVersion, uint s
     : StorageException(
         file,
         $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only "
-            + $"format {supportedVersion} and has changed nothing. Run the earlier version, because an empty "
-            + "directory would repeat the issued numbers."
+            + $"format {supportedVersion} and has changed nothing. Start the earlier version again, take a backup "
+            + "with its 'ordo backup', and stop it. Then run this version's 'ordo restore' with that backup. Do not "
+            + "start with an empty directory, because it would repeat the issued numbers."
     );

@@ -60,6 +60,23 @@ public sealed partial class WriteAheadLog : IDisposable
         return disk.ListFiles().Any(name => SegmentFileName.TryParseSegment(name, out _));
     }
 
+    /// <summary>Rejects a log of an earlier version. It changes nothing, and leaves damage to other checks.</summary>
+    /// <exception cref="FormatTooOldException">The log has an earlier format.</exception>
+    public static void ThrowIfFormatTooOld(IDisk disk)
+    {
+        try
+        {
+            if (new LogScanner(disk, expected: null).SegmentHeaderError is FormatTooOldException error)
+            {
+                throw error;
+            }
+        }
+        catch (FileNotFoundException)
+        {
+            // A running member has released a segment. The caller fails when it tries to lock the directory.
+        }
+    }
+
     /// <summary>
     /// Clears a buffer and reserves space for the record header, so that the payload can be encoded without a copy.
     /// </summary>
