@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Ordo.Cli.Backups.Format4;
 using Ordo.Cli.Files;
 using Ordo.CommandLine;
 using Ordo.Replication;
@@ -247,7 +248,8 @@ internal sealed partial class BackupDirectory : IDisposable
             .. ListManifests(new PosixDisk(directory))
                 .Select(name => new StoredBackup(Path.Combine(directory, name), TryReadManifest(directory, name)))
                 .OrderByDescending(backup => GetCounter(Path.GetFileName(backup.Path)))
-                .ThenByDescending(backup => backup.Manifest?.Time ?? DateTimeOffset.MaxValue),
+                .ThenByDescending(backup => backup.Manifest?.Time ?? DateTimeOffset.MaxValue)
+                .ThenByDescending(backup => backup.Manifest?.Snapshot.LastIncludedIndex),
         ];
 
     private static bool HasSeveralClusters(List<StoredBackup> backups) =>
@@ -266,7 +268,10 @@ internal sealed partial class BackupDirectory : IDisposable
             }
             else if (!completeClusters.Contains(manifest.ClusterId))
             {
-                var line = $"  cluster {manifest.ClusterId}  {manifest.Time:yyyy-MM-dd HH:mm:ss} UTC  {path}";
+                var time = ConvertedBackup.IsNeededFor(manifest)
+                    ? $"backup format {manifest.FormatVersion}"
+                    : $"{manifest.Time:yyyy-MM-dd HH:mm:ss} UTC";
+                var line = $"  cluster {manifest.ClusterId}  {time, -23}  {path}";
                 var isComplete = FindMissingFile(directory, manifest) is null;
                 StandardError.WriteLine(isComplete ? line : $"{line}  (incomplete)");
                 if (isComplete)
@@ -297,7 +302,7 @@ internal sealed partial class BackupDirectory : IDisposable
     private static BackupManifest ReadManifest(string path)
     {
         using var input = File.OpenRead(path);
-        return BackupManifest.Read(input);
+        return Format4Manifest.ReadThisOrCurrentFormat(input);
     }
 
     private static BackupManifest? TryReadManifest(string directory, string name)

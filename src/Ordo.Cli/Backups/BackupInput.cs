@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Backups.Format4;
 using Ordo.Replication;
 
 namespace Ordo.Cli.Backups;
@@ -30,6 +31,6 @@ internal static class BackupInput
         }
 
         using var input = File.OpenRead(path);
-        return read(BackupArchive.Open(input));
+        return read(BackupArchive.Open(input, Format4Manifest.ReadThisOrCurrentFormat));
     }
 }

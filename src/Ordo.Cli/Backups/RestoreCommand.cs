@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Text.Json.Nodes;
+using Ordo.Cli.Backups.Format4;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
@@ -20,6 +21,8 @@ internal static class RestoreCommand
 {
     public static CliCommand Create()
     {
+        var yes = CommonOptions.Yes();
+        yes.Description = "Do not ask before leaving out what an earlier version has stored and this one lacks.";
         return WithRestoreAction(
             new CliCommand(
                 "restore",
@@ -28,17 +31,19 @@ internal static class RestoreCommand
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
                 "ordo restore ordo.backup --config /etc/ordo/ordo.json"
-            ),
+            )
+            {
+                yes,
+            },
             BackupInput.CreateArgument(
                 "From a directory with the backups of one cluster, the newest complete one is used."
             ),
-            (_, path, import, _) => BackupInput.Read(path, BackupDirectory.OpenNewestComplete, backup =>
-                {
-                    using var progress = new BackupProgress("unpacking", CancellationToken.None);
-                    var state = backup.Load(import, onProgress: progress.Report);
-                    progress.VerifyHistory(state);
-                    return new RestoreSource(backup.Manifest.ClusterId, state, backup.Manifest);
-                })
+            (parsed, path, import, _) =>
+                BackupInput.Read(path, BackupDirectory.OpenNewestComplete, backup =>
+                    ConvertedBackup.IsNeededFor(backup.Manifest)
+                        ? ConvertAndLoad(backup, import, isConfirmed: parsed.GetValue(yes))
+                        : Load(backup, import, CancellationToken.None)
+                )
         );
     }
 
@@ -75,6 +80,36 @@ internal static class RestoreCommand
                 dropsAllUsers: users.NewAdminToken is not null
             )
         );
+    }
+
+    private static RestoreSource Load(Backup backup, SnapshotImport import, CancellationToken stop)
+    {
+        using var progress = new BackupProgress("unpacking", stop);
+        var state = backup.Load(import, onProgress: progress.Report);
+        progress.VerifyHistory(state);
+        return new RestoreSource(backup.Manifest.ClusterId, state, backup.Manifest);
+    }
+
+    private static RestoreSource ConvertAndLoad(Backup backup, SnapshotImport import, bool isConfirmed)
+    {
+        RestoreSource source;
+        IReadOnlyList<string> changes;
+
+        // A signal must not leave the temporary copy behind. The copy is therefore also gone before the question.
+        using (var signals = new ShutdownSignals())
+        using (var converted = ConvertedBackup.Create(backup, signals.ShutdownToken))
+        {
+            source = Load(converted.Backup, import, signals.ShutdownToken);
+            changes = converted.Changes;
+        }
+
+        ConvertedBackup.PrintChanges(StandardError.Writer, changes);
+        if (changes.Count > 0 && !isConfirmed)
+        {
+            Confirmation.ConfirmPlan();
+        }
+
+        return source;
     }
 
     private static CliCommand WithRestoreAction(
@@ -253,6 +288,7 @@ internal static class RestoreCommand
                         or StorageException
                         or ConfigurationException
                         or Win32Exception
+                        or OperationCanceledException
             )
         {
             throw new CommandException($"Nothing was restored: {failure.Message}");

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ordo.Cli.Backups.Format4;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.Replication;
@@ -61,7 +62,7 @@ internal static partial class VerifyBackupCommand
         }
     }
 
-    private static BackupContents Describe(BackupManifest manifest, OrdoState state)
+    private static BackupContents Describe(BackupManifest manifest, OrdoState state, IReadOnlyList<string> changes)
     {
         var sequences = state
             .Sequences.List("", int.MaxValue)
@@ -87,7 +88,8 @@ internal static partial class VerifyBackupCommand
             [.. state.AccessControl.Users.Select(user => user.Name)],
             state.HistoryCounts.Records,
             state.HistoryCounts.ExpiringKeys,
-            state.Tree.NodeCount
+            state.Tree.NodeCount,
+            changes
         );
     }
 
@@ -97,12 +99,16 @@ internal static partial class VerifyBackupCommand
         DirectoryInfo? directory = null;
         try
         {
+            using var converted = ConvertedBackup.IsNeededFor(backup.Manifest)
+                ? ConvertedBackup.Create(backup, stop)
+                : null;
+            var current = converted?.Backup ?? backup;
             directory = Directory.CreateTempSubdirectory("ordo-verify-");
             using var progress = new BackupProgress("unpacking", stop);
             using var import = new SnapshotImport(new PosixDisk(directory.FullName), DataDirectories.OpenHistoryStore);
-            var state = backup.Load(import, onProgress: progress.Report);
+            var state = current.Load(import, onProgress: progress.Report);
             progress.VerifyHistory(state);
-            return Describe(backup.Manifest, state);
+            return Describe(backup.Manifest with { Time = current.Manifest.Time }, state, converted?.Changes ?? []);
         }
         catch (Exception failure)
             when (failure
@@ -146,6 +152,7 @@ internal static partial class VerifyBackupCommand
         output.WriteLine($"records in registers and the audit log: {backup.RegisterRecordCount}");
         output.WriteLine($"idempotency keys outside registers: {backup.IdempotencyKeyCount}");
         output.WriteLine($"tree nodes, including built-in ones: {backup.NodeCount}");
+        ConvertedBackup.PrintChanges(output, backup.ConversionChanges);
     }
 
     private static void PrintList<T>(string title, IReadOnlyList<T> items, Func<T, string> format)
@@ -172,7 +179,8 @@ internal static partial class VerifyBackupCommand
         IReadOnlyList<string> Users,
         long RegisterRecordCount,
         long IdempotencyKeyCount,
-        int NodeCount
+        int NodeCount,
+        IReadOnlyList<string> ConversionChanges
     );
 
     internal sealed record SequenceSummary(string Name, long LastId, string? LastNumber);

@@ -13,7 +13,7 @@ namespace Ordo.Replication;
 public sealed class Backup(BackupManifest manifest, Func<SnapshotFile, Stream> openFile)
 {
     internal const int ChunkBytes = 64 * 1024;
-    internal const string CorruptMessage =
+    public const string CorruptMessage =
         "The backup is truncated or corrupt. Use another one, such as an older .manifest file in its directory.";
 
     public BackupManifest Manifest => manifest;
@@ -44,7 +44,8 @@ public sealed class Backup(BackupManifest manifest, Func<SnapshotFile, Stream> o
         return state;
     }
 
-    internal static void RequireIntact([DoesNotReturnIf(false)] bool condition)
+    /// <exception cref="InvalidDataException">The condition is false.</exception>
+    public static void RequireIntact([DoesNotReturnIf(false)] bool condition)
     {
         if (!condition)
         {

@@ -36,15 +36,17 @@ public static class BackupArchive
     }
 
     /// <summary>Reads the manifest. The stream may be a pipe, and must stay open while the files are read.</summary>
-    /// <exception cref="InvalidDataException">The stream is not a backup in the current format.</exception>
-    public static Backup Open(Stream input)
+    /// <param name="readManifest">Decodes the manifest. By default, only the current format is accepted.</param>
+    /// <exception cref="InvalidDataException">The stream is not a backup in an accepted format.</exception>
+    public static Backup Open(Stream input, Func<Stream, BackupManifest>? readManifest = null)
     {
+        readManifest ??= BackupManifest.Read;
         var reader = new TarReader(input, leaveOpen: true);
         var manifest = TryOpenNext(reader, ManifestName)
             ?? throw new InvalidDataException(
                 "The file is not an Ordo backup, or its start is damaged. If it is compressed, decompress it."
             );
-        return new Backup(BackupManifest.Read(manifest), file =>
+        return new Backup(readManifest(manifest), file =>
             TryOpenNext(reader, GetEntryName(file)) ?? throw new InvalidDataException(Backup.CorruptMessage)
         );
     }

@@ -16,8 +16,12 @@ public sealed record BackupManifest(Guid ClusterId, int Member, DateTimeOffset T
     /// <summary>The directory beside the manifest that holds the files of the snapshot.</summary>
     public const string FilesDirectory = "files";
 
+    public const int MaxBytes = 1024 * 1024;
+
     private const int ClusterIdBytes = 16;
-    private const int MaxBytes = 1024 * 1024;
+
+    /// <summary>The format in which the backup is stored. This class reads and writes only the current one.</summary>
+    public int FormatVersion { get; init; } = Magic[^1] - '0';
 
     /// <summary>The first bytes of a manifest. The last one is the format version, as a digit.</summary>
     private static ReadOnlySpan<byte> Magic => "ORDOBAK5"u8;
@@ -40,8 +44,8 @@ public sealed record BackupManifest(Guid ClusterId, int Member, DateTimeOffset T
         if (magic[^1] != Magic[^1])
         {
             throw new InvalidDataException(
-                $"The backup has format version {(char)magic[^1]}, but this version of Ordo reads only "
-                    + $"format version {(char)Magic[^1]}. Restore the backup with the version of Ordo that wrote it."
+                $"The backup has format version {(char)magic[^1]}, but this version of Ordo uses "
+                    + $"format version {(char)Magic[^1]}. Use the version of Ordo that wrote the backup."
             );
         }
 

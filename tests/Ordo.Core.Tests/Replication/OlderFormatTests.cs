@@ -56,8 +56,8 @@ public sealed class OlderFormatTests
         "ORDOBAK1"u8.CopyTo(backup);
 
         Assert.Equal(
-            "The backup has format version 1, but this version of Ordo reads only format version 5. Restore the "
-                + "backup with the version of Ordo that wrote it.",
+            "The backup has format version 1, but this version of Ordo uses format version 5. Use the version of "
+                + "Ordo that wrote the backup.",
             Assert.Throws<InvalidDataException>(() => BackupManifest.Read(new MemoryStream(backup))).Message
         );
     }
