@@ -232,7 +232,7 @@ internal static class UserCommand
         {
             Description =
                 "The name of a claim, such as sub or roles, or the JSON Pointer of a nested one, such as "
-                + "/realm_access/roles. Do not use a claim that people can edit, such as email.",
+                + "/realm_access/roles. Do not use a claim that people can edit, such as name.",
             HelpName = "NAME",
             Required = true,
         };

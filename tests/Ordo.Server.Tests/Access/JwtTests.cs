@@ -181,6 +181,15 @@ public sealed class JwtTests : IAsyncLifetime
     [InlineData("roles", """{"roles":[1,null,["1"],{"1":"1"},"1 2"]}""", false)]
     [InlineData("/a/b", """{"/a/b":"1","a/b":"1","a.b":"1","a":[{"b":"1"}]}""", false)]
     [InlineData("/a/b/c", """{"a":{"b/c":"1"},"a/b":{"c":"1"}}""", false)]
+    [InlineData("email", """{"email":"1"}""", true)]
+    [InlineData("email", """{"email":"1","email_verified":true}""", true)]
+    [InlineData("email", """{"email":"1","email_verified":"true"}""", true)]
+    [InlineData("email", """{"email":"1","email_verified":false}""", false)]
+    [InlineData("email", """{"email_verified":"false","email":["1"]}""", false)]
+    [InlineData("email", """{"email":"1","email_verified":0}""", false)]
+    [InlineData("/profile/email", """{"profile":{"email":"1","email_verified":"False"}}""", false)]
+    [InlineData("phone_number", """{"phone_number":"1","phone_number_verified":false}""", false)]
+    [InlineData("roles", """{"roles":"1","email":"1","email_verified":false}""", true)]
     public async Task Binding_matches_a_string_in_exactly_its_claim(string claim, string json, bool matches)
     {
         await _admin.Admin.UpdateUserAsync(

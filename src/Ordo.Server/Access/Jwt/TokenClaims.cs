@@ -13,6 +13,7 @@ namespace Ordo.Server.Access;
 internal sealed class TokenClaims
 {
     private readonly HashSet<(string Claim, string Value)> _values = [];
+    private readonly HashSet<string> _unverifiedClaims = [];
 
     private TokenClaims() { }
 
@@ -37,6 +38,18 @@ internal sealed class TokenClaims
 
     public bool Contains(string claim, string value) => _values.Contains((claim, value));
 
+    /// <summary>Returns whether the token says that the issuer has not verified a claim, such as an address.</summary>
+    public bool IsUnverified(string claim) => _unverifiedClaims.Contains(claim);
+
+    /// <remarks>
+    /// OpenID Connect Core 1.0, section 5.1, defines these two flags. Some issuers send them as strings, and some
+    /// never send them.
+    /// </remarks>
+    private static bool IsMarkedUnverified(JsonElement parent, string name) =>
+        name is "email" or "phone_number"
+        && parent.TryGetProperty($"{name}_verified", out var flag)
+        && !flag.ToString().Equals("true", StringComparison.OrdinalIgnoreCase);
+
     private void AddProperties(JsonElement parent, string parentPointer)
     {
         foreach (var property in parent.EnumerateObject())
@@ -55,18 +68,24 @@ internal sealed class TokenClaims
             }
             else if (parentPointer.Length > 0)
             {
-                AddStrings(pointer, property.Value);
+                AddStrings(pointer, property, parent);
             }
             else if (!property.Name.StartsWith('/'))
             {
                 // A top-level claim with a name such as "/realm_access/roles" must not pass for the nested claim.
-                AddStrings(property.Name, property.Value);
+                AddStrings(property.Name, property, parent);
             }
         }
     }
 
-    private void AddStrings(string claim, JsonElement value)
+    private void AddStrings(string claim, JsonProperty property, JsonElement parent)
     {
+        if (IsMarkedUnverified(parent, property.Name))
+        {
+            _unverifiedClaims.Add(claim);
+        }
+
+        var value = property.Value;
         JsonElement[] items = value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
         foreach (var item in items.Where(item => item.ValueKind == JsonValueKind.String))
         {

@@ -52,13 +52,25 @@ internal sealed class VerifiedJwt(JsonWebToken token, TokenClaims claims, Issuer
         var description =
             $"The token of the subject {ClientInputText.QuoteAndTruncate(_subject)} for the audience "
             + ClientInputText.QuoteAndTruncate(string.Join(", ", _audiences));
-        return FindMatches(users) is []
+        if (FindMatches(users) is not [])
+        {
+            return Reject($"{description} matches several users. An admin must unbind it from all but one.");
+        }
+
+        var unverified = users
+            .SelectMany(user => user.Identities)
+            .Select(identity => identity.Binding)
+            .FirstOrDefault(HasBoundValue);
+        return unverified is null
             ? Reject(
                 $"{description} matches no user. An admin can bind one of its claims with 'ordo user bind'. "
                     + "The audience and the value must match exactly, and "
                     + "a nested claim is written like /realm_access/roles."
             )
-            : Reject($"{description} matches several users. An admin must unbind it from all but one.");
+            : Reject(
+                $"{description} matches no user, because its claim {unverified.Claim}_verified is not true. "
+                    + "Complete the verification at the issuer, and get a new token."
+            );
     }
 
     public CancellationTokenSource CreateExpirySource()
@@ -76,7 +88,9 @@ internal sealed class VerifiedJwt(JsonWebToken token, TokenClaims claims, Issuer
             ),
         ];
 
-    private bool Matches(IdentityBinding binding) =>
+    private bool Matches(IdentityBinding binding) => HasBoundValue(binding) && !claims.IsUnverified(binding.Claim);
+
+    private bool HasBoundValue(IdentityBinding binding) =>
         binding.Issuer == _issuer
         && _audiences.Contains(binding.Audience)
         && claims.Contains(binding.Claim, binding.Value);
