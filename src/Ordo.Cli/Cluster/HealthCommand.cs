@@ -51,27 +51,44 @@ internal static class HealthCommand
 
     public static string ToLine(ClusterHealth health, string detail) => $"{ApiJson.GetName(health)}: {detail}";
 
+    /// <summary>Corrects the health that a member reports by the result of a linearizable read.</summary>
+    /// <remarks>
+    /// A leader needs a moment to notice that it has lost its quorum. A follower that reaches only the leader counts
+    /// too few voters, although it serves requests.
+    /// </remarks>
+    internal static (ClusterHealth Health, string Detail) Combine(bool hasQuorum, ClusterInfo cluster) =>
+        (hasQuorum, cluster) switch
+        {
+            (true, { Health: ClusterHealth.Unavailable }) => (
+                ClusterHealth.Degraded,
+                $"A quorum answered, but member {cluster.Responder} reports: {cluster.HealthDetail}"
+            ),
+            (false, { Id: not null }) => (ClusterHealth.Unavailable, $"No quorum answered. {cluster.HealthDetail}"),
+            _ => (cluster.Health, cluster.HealthDetail),
+        };
+
     private static async Task<Report> CheckAsync(ConnectionSettings connection)
     {
+        var hasQuorum = false;
         try
         {
-            // The status may be out of date, because a leader needs a moment to notice that it has lost its quorum.
-            var hasQuorum = await ClusterProbe.ConfirmQuorumAsync(connection);
+            hasQuorum = await ClusterProbe.ConfirmQuorumAsync(connection);
             var cluster = await ClusterProbe.FetchStatusAsync(connection, hasQuorum ? null : TimeSpan.Zero);
+            var (health, detail) = Combine(hasQuorum, cluster);
             if (cluster.Id is null)
             {
-                return new Report(cluster.Health, cluster.HealthDetail, Warnings: []);
+                return new Report(health, detail, Warnings: []);
             }
 
             var certificateWarnings = await CertificateCheck.FindWarningsAsync(connection, cluster);
-            string[] warnings = [.. ClusterWarnings.Find(cluster), .. certificateWarnings];
-            return hasQuorum
-                ? new Report(cluster.Health, cluster.HealthDetail, warnings)
-                : new Report(ClusterHealth.Unavailable, $"No quorum answered. {cluster.HealthDetail}", warnings);
+            return new Report(health, detail, [.. ClusterWarnings.Find(cluster), .. certificateWarnings]);
         }
         catch (OrdoUnavailableException failure)
         {
-            return new Report(ClusterHealth.Unavailable, ClientErrors.GetMessage(failure), Warnings: []);
+            var reason = ClientErrors.GetMessage(failure);
+            return hasQuorum
+                ? new Report(ClusterHealth.Degraded, $"A quorum answered, but sent no status. {reason}", Warnings: [])
+                : new Report(ClusterHealth.Unavailable, reason, Warnings: []);
         }
     }
 

@@ -34,6 +34,16 @@ public sealed class ClusterCommandTests
         Assert.Contains($"member 2 belongs to cluster {other.Id}", failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, ClusterHealth.Unavailable, ClusterHealth.Degraded)]
+    [InlineData(true, ClusterHealth.Healthy, ClusterHealth.Healthy)]
+    [InlineData(false, ClusterHealth.Healthy, ClusterHealth.Unavailable)]
+    public void Health_is_unavailable_exactly_if_no_quorum_has_answered(
+        bool hasQuorum,
+        ClusterHealth reported,
+        ClusterHealth expected
+    ) => Assert.Equal(expected, HealthCommand.Combine(hasQuorum, Healthy with { Health = reported }).Health);
+
     [Fact]
     public async Task Status_waits_for_an_election()
     {
