@@ -35,6 +35,8 @@ internal sealed class FilesNode : INode<Message>
 
     public const int MaxPendingClientWrites = 1024;
 
+    private const int MaxPendingClientReads = 1024;
+
     private readonly FilesNodeOptions _options;
     private readonly FilesNodeContext _context;
     private readonly ZabHistory _history;
@@ -42,6 +44,9 @@ internal sealed class FilesNode : INode<Message>
 
     /// <summary>The client writes that have not committed yet, by request ID. The oldest comes first.</summary>
     private readonly SortedList<long, PendingClientWrite> _pendingClientWrites = [];
+
+    /// <summary>The reads of missing files that wait until this server has caught up. The oldest comes first.</summary>
+    private readonly Queue<PendingClientRead> _pendingClientReads = [];
 
     private ZabLeader? _leaderRole;
     private ZabFollower? _followerRole;
@@ -78,7 +83,7 @@ internal sealed class FilesNode : INode<Message>
     public Instant NextTickAt =>
         Instant.Min(
             Instant.Min(
-                _election.NextTickAt,
+                Instant.Min(_election.NextTickAt, NextReadDeadline),
                 _pendingClientWrites.Count > 0 ? _pendingClientWrites.Values[0].Deadline : Instant.DistantFuture
             ),
             Instant.Min(
@@ -86,6 +91,11 @@ internal sealed class FilesNode : INode<Message>
                 _followerRole?.NextTickAt ?? Instant.DistantFuture
             )
         );
+
+    private Instant NextReadDeadline =>
+        _pendingClientReads.TryPeek(out var read) ? read.Deadline : Instant.DistantFuture;
+
+    private bool IsCaughtUp => _followerRole is { IsCaughtUp: true };
 
     public void Start(Instant now, Effects<Message> effects)
     {
@@ -201,6 +211,11 @@ internal sealed class FilesNode : INode<Message>
         }
 
         ApplyCommitted();
+        while (_pendingClientReads.Count > 0 && (IsCaughtUp || NextReadDeadline <= _context.Now))
+        {
+            var read = _pendingClientReads.Dequeue();
+            RespondToRead(read.Client, read.FileName);
+        }
     }
 
     /// <summary>
@@ -240,7 +255,7 @@ internal sealed class FilesNode : INode<Message>
     {
         if (!command.IsWrite)
         {
-            Respond(client, _fileSystem.ReadFile(command.FileName));
+            OnClientRead(client, command.FileName);
             return;
         }
 
@@ -262,6 +277,29 @@ internal sealed class FilesNode : INode<Message>
             ForwardRequest(_followerRole, request);
         }
     }
+
+    private void OnClientRead(Address client, string file)
+    {
+        if (CanAnswerRead(file) || _pendingClientReads.Count >= MaxPendingClientReads)
+        {
+            RespondToRead(client, file);
+        }
+        else
+        {
+            _pendingClientReads.Enqueue(new PendingClientRead(client, file, _context.Now + WriteCommitTimeout));
+        }
+    }
+
+    /// <summary>A server that is catching up cannot know that a file does not exist.</summary>
+    private bool CanAnswerRead(string file) => IsCaughtUp || _fileSystem.Contains(file);
+
+    private void RespondToRead(Address client, string file) =>
+        Respond(
+            client,
+            CanAnswerRead(file)
+                ? _fileSystem.ReadFile(file)
+                : $"    SERVER: ERROR: NOT SYNCHRONIZED, CANNOT READ '{file}' YET\n"
+        );
 
     /// <summary>
     /// Forwards pending client writes to the new leader, even if they were already sent to an earlier leader.
@@ -338,6 +376,8 @@ internal sealed class FilesNode : INode<Message>
     }
 
     private void Respond(Address client, string text) => _context.Effects.Send(client, new ClientResponse(text));
+
+    private sealed record PendingClientRead(Address Client, string FileName, Instant Deadline);
 
     private sealed record PendingClientWrite(long Id, Address Client, FileCommand Command, Instant Deadline)
     {

@@ -13,6 +13,8 @@ internal sealed class InMemoryFileSystem
     /// </summary>
     private readonly Dictionary<string, string> _cachedReadResponses = [];
 
+    public bool Contains(string file) => _files.ContainsKey(file);
+
     public string ReadFile(string file)
     {
         if (!_files.TryGetValue(file, out var contents))

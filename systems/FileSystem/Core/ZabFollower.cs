@@ -19,6 +19,7 @@ internal sealed class ZabFollower(FilesNodeContext context, ZabHistory history, 
 
     private Phase _phase = Phase.Connecting;
     private Instant _leaderLastSeenAt = context.Now;
+    private int _adoptedTransactionCount;
 
     private enum Phase
     {
@@ -34,6 +35,9 @@ internal sealed class ZabFollower(FilesNodeContext context, ZabHistory history, 
 
     /// <summary>Whether a quorum has adopted the leader's history, and this follower may forward writes.</summary>
     public bool CanForwardRequests => _phase == Phase.Broadcast;
+
+    /// <summary>Whether this server has committed every change that was acknowledged before this session.</summary>
+    public bool IsCaughtUp => _phase == Phase.Broadcast && history.CommittedCount >= _adoptedTransactionCount;
 
     /// <summary>Why this server must stop following the leader, or null.</summary>
     public string? FailureReason { get; private set; }
@@ -149,6 +153,7 @@ internal sealed class ZabFollower(FilesNodeContext context, ZabHistory history, 
     {
         history.AdoptReplay(proposal.Epoch);
         history.Commit(proposal.CommittedCount);
+        _adoptedTransactionCount = history.Transactions.Count;
         _phase = Phase.Synchronized;
         SendToLeader(new NewLeaderAck());
     }

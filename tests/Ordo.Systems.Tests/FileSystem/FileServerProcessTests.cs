@@ -217,7 +217,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         await Eventually.TrueAsync("server 2 has the marker", async () =>
         {
             response = await SendCommandOverTcpAsync(2, "read marker");
-            return !response.Contains("NOT IN FILESYSTEM", StringComparison.Ordinal);
+            return !response.Contains("NOT SYNCHRONIZED", StringComparison.Ordinal);
         });
 
         Assert.Equal("SERVER: READING FILE 'marker':\ncomplete\n", response);

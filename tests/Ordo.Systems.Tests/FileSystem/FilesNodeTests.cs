@@ -208,7 +208,7 @@ public sealed class FilesNodeTests
 
         _cluster.StartServersAndSettle(1);
         Assert.True(HasPrinted("manual recovery"));
-        Assert.Contains("NOT IN FILESYSTEM", _cluster.ExecuteClientCommand(0, "read a"));
+        Assert.Contains("NOT SYNCHRONIZED", _cluster.ExecuteClientCommand(0, "read a"));
 
         bool HasPrinted(string text) =>
             _cluster.PrintedLines.Exists(printed => printed.Line.Contains(text, StringComparison.Ordinal));
@@ -269,6 +269,26 @@ public sealed class FilesNodeTests
         _cluster.SentMessages.Clear();
         _cluster.RunForSeconds(seconds: 10);
         Assert.DoesNotContain(_cluster.SentMessages, sent => sent.Message is NewEpoch);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Server_denies_no_file_until_it_has_caught_up(bool losesDisk)
+    {
+        _cluster.StartServersAndSettle(0, 1, 2);
+        _cluster.KillServer(0, losesDisk);
+        _cluster.ExecuteClientCommand(2, "create a");
+
+        _cluster.DropMessagePredicate = (_, _, message) => message is NewLeader;
+        _cluster.StartServersAndSettle(0);
+        Assert.Contains("NOT SYNCHRONIZED", _cluster.ExecuteClientCommand(0, "read a"));
+
+        _cluster.DropMessagePredicate = (_, _, _) => false;
+        _cluster.KillServer(0);
+        _cluster.StartServersAndSettle(0);
+        Assert.Contains("READING", _cluster.ExecuteClientCommand(0, "read a"));
+        Assert.Contains("NOT IN FILESYSTEM", _cluster.ExecuteClientCommand(0, "read b"));
     }
 
     [Fact]
