@@ -119,7 +119,7 @@ internal static class SeqRegisterCommand
         StateMachine.RegisterCsvFormat format
     )
     {
-        // An export has the exact text in UTF-8. In a terminal, control characters are escaped as usual.
+        // The format escapes the fields. The usual writer would also escape the byte order mark of an export.
         await using var output = Console.IsOutputRedirected
             ? new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize)
             : StandardOutput.OpenBuffered();

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Escapes control characters and bidirectional overrides in all text that a program prints.</summary>
+/// <summary>Escapes <see cref="InvisibleCharacters"/> in all text that a program prints.</summary>
 /// <remarks>
 /// No command can then forget to escape text from a file, a token or another user. An escape such as <c>\u202e</c> is
 /// also valid in a JSON string, where it keeps the exact value. Tabs and line endings pass, so use
@@ -15,13 +15,13 @@ public sealed class EscapingWriter(TextWriter output) : TextWriter(output.Format
 
     public override void Write(char value) => Write([value]);
 
-    public override void Write(string? value) => Write(value.AsSpan());
+    public override void Write(string? value) => output.Write(InvisibleCharacters.Escape(value ?? ""));
 
     public override void Write(char[] buffer, int index, int count) => Write(buffer.AsSpan(index, count));
 
-    public override void Write(ReadOnlySpan<char> buffer) => output.Write(Escape(buffer));
+    public override void Write(ReadOnlySpan<char> buffer) => Write(buffer.ToString());
 
-    public override void WriteLine(string? value) => output.WriteLine(Escape(value));
+    public override void WriteLine(string? value) => output.WriteLine(InvisibleCharacters.Escape(value ?? ""));
 
     public override void Flush() => output.Flush();
 
@@ -29,25 +29,5 @@ public sealed class EscapingWriter(TextWriter output) : TextWriter(output.Format
     {
         output.Flush();
         base.Dispose(disposing);
-    }
-
-    private static ReadOnlySpan<char> Escape(ReadOnlySpan<char> text)
-    {
-        StringBuilder? escaped = null;
-        for (var index = 0; index < text.Length; index++)
-        {
-            var character = text[index];
-            if (!LineSanitizer.IsControlCharacter(character) || text[index..] is ['\t' or '\n', ..] or ['\r', '\n', ..])
-            {
-                escaped?.Append(character);
-            }
-            else
-            {
-                escaped ??= new StringBuilder().Append(text[..index]);
-                escaped.Append(LineSanitizer.Escape(character));
-            }
-        }
-
-        return escaped is null ? text : escaped.ToString();
     }
 }

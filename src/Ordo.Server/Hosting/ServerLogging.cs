@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
@@ -38,6 +39,9 @@ internal static class ServerLogging
                 {
                     json.UseUtcTimestamp = true;
                     json.TimestampFormat = "O";
+
+                    // This encoder escapes everything but ASCII, so no invisible character reaches a terminal.
+                    json.JsonWriterOptions = json.JsonWriterOptions with { Encoder = JavaScriptEncoder.Default };
                 });
             }
         });

@@ -13,7 +13,10 @@ public sealed class RegisterCsvFormatTests
     [InlineData("'a", "''a")]
     [InlineData(" \"@a", "\"' \"\"@a\"")]
     [InlineData("a\t+1", "\"a\t'+1\"")]
-    [InlineData("a\r-1", "\"a\r'-1\"")]
+    [InlineData("a\r-1", @"a\u000d-1")]
+    [InlineData("\uFF1D1", "'\uFF1D1")]
+    [InlineData("\u200B=1\u202E\u2028\U000E0041", @"\u200b=1\u202e\u2028\udb40\udc41")]
+    [InlineData("\u0645\u06CC\u200C\u0631\u0648\u0645", "\u0645\u06CC\u200C\u0631\u0648\u0645")]
     [InlineData("a\n=1", "\"a\n'=1\"")]
     [InlineData("a; ", "\"a; \"")]
     [InlineData("a,=1", "\"a,=1\"")]
@@ -22,6 +25,13 @@ public sealed class RegisterCsvFormatTests
             $"1,{field}\n",
             new RegisterCsvFormat(UsesSemicolons: false, HasByteOrderMark: false).FormatLine(["1", text])
         );
+
+    [Theory]
+    [InlineData("A\U000E0041-1")]
+    [InlineData(@"A\u0041\u005c\")]
+    [InlineData("A\\\u00AD\\u")]
+    public void Escaping_of_invisible_characters_can_be_undone(string text) =>
+        Assert.Equal(text, CsvCharacterEscaper.Unescape(CsvCharacterEscaper.Escape(text)));
 
     [Fact]
     public void With_semicolons_a_formula_after_a_comma_is_escaped_too() =>

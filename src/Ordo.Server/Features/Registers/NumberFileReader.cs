@@ -145,7 +145,11 @@ internal sealed partial class NumberFileReader(string? onlySequence)
         }
 
         var number = fields[_columns.Number];
-        number = _isRegisterExport ? CsvFormulaEscaper.Unescape(number, afterCommas: _separator == ';') : number;
+        if (_isRegisterExport)
+        {
+            number = CsvCharacterEscaper.Unescape(CsvFormulaEscaper.Unescape(number, afterCommas: _separator == ';'));
+        }
+
         return new(line, fields.ElementAtOrDefault(_columns.Sequence), number, Error: null, !MayBeCutOff);
     }
 

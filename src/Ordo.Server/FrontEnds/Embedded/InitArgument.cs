@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Ordo.Primitives;
 using Ordo.Server.Options;
 
 namespace Ordo.Server.Embedded;
@@ -32,7 +33,7 @@ internal static class InitArgument
         }
         catch (Exception failure) when (failure is ServerStartException or ConfigurationException)
         {
-            Console.Error.WriteLine(failure.Message);
+            Console.Error.WriteLine(LineSanitizer.Sanitize(failure.Message));
             Environment.Exit(1);
         }
     }

@@ -16,10 +16,10 @@ public static class CsvFormulaEscaper
     private const char EscapePrefix = '\'';
 
     /// <summary>
-    /// The characters that start a formula, plus the apostrophe. Apostrophes are escaped too, so that
+    /// The characters that start a formula, their full-width forms, and the apostrophe. Apostrophes are escaped so that
     /// <see cref="Unescape"/> can restore the original text.
     /// </summary>
-    private const string CharsRequiringEscape = "=+-@'";
+    private const string CharsRequiringEscape = "=+-@\uFF1D\uFF0B\uFF0D\uFF20'";
 
     /// <summary>Inserts an apostrophe wherever a spreadsheet could see the start of a formula.</summary>
     /// <param name="afterCommas">

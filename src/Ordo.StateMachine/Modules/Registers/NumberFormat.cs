@@ -3,7 +3,6 @@ using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
 using System.Text;
-using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -133,7 +132,7 @@ public sealed partial class NumberFormat
         CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? series ?? "A" : "").Format(id);
 
     private static string? RejectInvisibleCharacters(string? text) =>
-        text?.Any(LineSanitizer.IsControlCharacter) == true ? InvalidTextError : null;
+        text?.Any(FormatCharacters.IsForbidden) == true ? InvalidTextError : null;
 
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {

@@ -19,13 +19,13 @@ public readonly record struct RegisterCsvFormat(bool UsesSemicolons, bool HasByt
     /// <summary>The start of the file, up to and including the first line break.</summary>
     public string Header => (HasByteOrderMark ? "\uFEFF" : "") + FormatLine(Columns.Split(','));
 
-    /// <summary>Formats one line. Text that a spreadsheet could evaluate as a formula is escaped.</summary>
+    /// <summary>Formats one line. Invisible characters and possible formulas are escaped.</summary>
     public string FormatLine(IEnumerable<string?> fields) =>
         string.Join(UsesSemicolons ? ';' : ',', fields.Select(FormatField)) + "\n";
 
     private string FormatField(string? field)
     {
-        var text = CsvFormulaEscaper.Escape(field ?? "", afterCommas: UsesSemicolons);
+        var text = CsvFormulaEscaper.Escape(CsvCharacterEscaper.Escape(field ?? ""), afterCommas: UsesSemicolons);
         return text.ContainsAny(CharactersThatNeedQuotes)
             ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
             : text;

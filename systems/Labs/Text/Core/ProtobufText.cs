@@ -13,25 +13,27 @@ internal static class ProtobufText
     public static string Quote(string text)
     {
         var quoted = new StringBuilder(text.Length + 2).Append('"');
-        foreach (var character in text)
+        var index = 0;
+        foreach (var character in text.EnumerateRunes())
         {
-            _ = character switch
+            _ = character.Value switch
             {
-                '"' or '\\' or '\'' => quoted.Append('\\').Append(character),
+                '"' or '\\' or '\'' => quoted.Append('\\').Append(character.ToString()),
                 '\n' => quoted.Append("\\n"),
                 '\r' => quoted.Append("\\r"),
                 '\t' => quoted.Append("\\t"),
-                _ when LineSanitizer.IsControlCharacter(character) => AppendOctal(quoted, character),
-                _ => quoted.Append(character),
+                _ when InvisibleCharacters.IsAt(text, index) => AppendOctal(quoted, character),
+                _ => quoted.Append(character.ToString()),
             };
+            index += character.Utf16SequenceLength;
         }
 
         return quoted.Append('"').ToString();
     }
 
-    private static StringBuilder AppendOctal(StringBuilder quoted, char character)
+    private static StringBuilder AppendOctal(StringBuilder quoted, Rune character)
     {
-        foreach (var octet in Encoding.UTF8.GetBytes([character]))
+        foreach (var octet in Encoding.UTF8.GetBytes(character.ToString()))
         {
             quoted
                 .Append('\\')

@@ -25,7 +25,7 @@ internal static class FileNames
             return "The name must not be empty or begin with a dot.";
         }
 
-        if (path.Any(LineSanitizer.IsControlCharacter))
+        if (InvisibleCharacters.AreIn(path))
         {
             return "The name must not contain control characters.";
         }

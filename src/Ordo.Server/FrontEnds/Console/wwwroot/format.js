@@ -50,12 +50,25 @@ export function parseDuration(text) {
   return `${(count * unit[1]) / 1000}s`;
 }
 
-/** Makes control characters and bidirectional overrides visible, such as \u202e. Tabs and line breaks remain. */
-export const escapeControls = text =>
-  text.replace(
-    /(?![\t\n\r])[\p{Cc}\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/gu,
-    character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+const emoji = String.raw`[\p{Extended_Pictographic}\p{Emoji_Modifier}]`;
+const joiningLetter = String.raw`[\u0600-\u061b\u061d-\u109f\u1780-\u17b3\u17b6-\u180a\u1810-\u18af]`;
+
+/** Joiners and variation selectors where they are ordinary spelling, as in a Persian word or an emoji. */
+const spelling = [
+  String.raw`(?<=${joiningLetter})[\u200c\u200d]`,
+  String.raw`[\u200c\u200d](?=${joiningLetter})`,
+  String.raw`(?<=${emoji}\ufe0f?)\u200d(?=${emoji})`,
+  String.raw`(?<=${emoji})[\ufe0e\ufe0f]`,
+  String.raw`\ufe0f\u20e3`,
+].join('|');
+const invisible = new RegExp(
+  String.raw`(?![\t\n\r]|${spelling})[\p{Cc}\p{Default_Ignorable_Code_Point}\u2028\u2029\ufff9-\ufffb]`,
+  'gu',
+);
+const escapeCodeUnit = unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+/** Makes invisible characters visible, such as \u202e. Tabs and line breaks remain. */
+export const escapeControls = text => text.replace(invisible, found => found.split('').map(escapeCodeUnit).join(''));
 
 /** Several people can share a user, so the subject of the token follows if there is one. */
 export const formatPerson = (user, subject) => (subject ? `${user} (${subject})` : user);
