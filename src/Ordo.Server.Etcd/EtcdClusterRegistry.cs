@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Replication;
 
 namespace Ordo.Server.Etcd;
@@ -96,7 +97,9 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys)
             {
                 return $"The key prefix '{keys.KeyPrefix}' in etcd holds another cluster than {clusterId}. Check that "
                     + "etcd:servers and etcd:prefix are those of the old cluster. Each restore creates a new ID, so an "
-                    + $"older backup shows an earlier one. 'etcdctl get {keys.KeyPrefix}{ClusterIdKey}' shows the ID.";
+                    + "older backup shows an earlier one. "
+                    + ShellCommand.Mention($"etcdctl get {keys.KeyPrefix}{ClusterIdKey}")
+                    + " shows the ID.";
             }
 
             if (result[FormatKey]?.ValueAsNumber is var version and not FormatVersion)

@@ -70,9 +70,9 @@ public sealed class OperatorCommandTests
         Assert.Empty(await GetNoticeAsync("seq create b --format {yy}-{id} --period never"));
         Assert.Equal("ordo: the register has no matching numbers.", await GetNoticeAsync("seq register a"));
         (await RunAsync("next a --date 2026-12-31 --count 3")).AssertSuccess();
-        Assert.Contains("--after '26-2'", await GetNoticeAsync("seq register a --limit 2"), StringComparison.Ordinal);
+        Assert.Contains("--after 26-2", await GetNoticeAsync("seq register a --limit 2"), StringComparison.Ordinal);
         Assert.Contains(
-            "--after '26-2'",
+            "--after 26-2",
             await GetNoticeAsync("seq register a --limit 2 --csv"),
             StringComparison.Ordinal
         );

@@ -38,7 +38,7 @@ internal sealed record RestoreTarget(
             UsesPeerTls: false,
             LogBackend: null,
             path,
-            $"ordo up --data {data}"
+            ShellCommand.Format($"ordo up --data {data}")
         );
     }
 

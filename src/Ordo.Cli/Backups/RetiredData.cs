@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Storage;
 
@@ -39,7 +40,8 @@ internal static class RetiredData
     {
         var remedy =
             "do not start the restored member. Run 'ordo-retire --yes' again, and then "
-            + $"'ordo cluster recover {path} --accept-data-loss' with the options of this command.";
+            + ShellCommand.Mention($"ordo cluster recover {path} --accept-data-loss")
+            + " with the options of this command.";
         var (clusterId, lastChange) = MemberRecovery.FindLastChange(new PosixDisk(path), path);
         if (clusterId == backup.ClusterId)
         {

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Bundles;
@@ -181,7 +182,9 @@ internal static class ConfigureCommand
         {
             throw new CommandException(
                 $"The context '{name}' exists, and is not from this directory. Pass its own directory to --out, "
-                    + $"choose another name for a new cluster, or save its token and run 'ordo context delete {name}'."
+                    + "choose another name for a new cluster, or save its token and run "
+                    + ShellCommand.Mention($"ordo context delete {name}")
+                    + "."
             );
         }
     }
@@ -209,7 +212,7 @@ internal static class ConfigureCommand
     {
         var commands = members.Zip(bundles, (member, bundle) =>
             $"  {ChildProcess.FormatCommandLine(["scp", "-r", bundle, $"{member.UrlHost}:"])}"
-            + $" && ssh -t {member.Address} sudo sh {Path.GetFileName(bundle)}/install"
+            + ShellCommand.Format($" && ssh -t {member.Address} sudo sh {Path.GetFileName(bundle)}/install")
         );
         List<string> lines =
         [
@@ -225,7 +228,9 @@ internal static class ConfigureCommand
 
         if (!isCurrent)
         {
-            lines.Add($"The context is not the current one. Select it with 'ordo context use {directory.Name}'.");
+            lines.Add("The context is not the current one. Select it with "
+                    + ShellCommand.Mention($"ordo context use {directory.Name}")
+                    + ".");
         }
 
         lines.Add("Keep the directory private, and back it up. It has the CA's key and the admin's token.");

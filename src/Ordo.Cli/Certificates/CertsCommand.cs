@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 
 namespace Ordo.Cli.Certificates;
 
@@ -80,8 +81,10 @@ internal static class CertsCommand
         };
         var advice = user is null
             ? $"for a member, add this to its ordo.json: \"tls\": {files.ToJsonString()}"
-            : $"for the CLI: export ORDO_CERTIFICATE={path}.pem ORDO_CERTIFICATE_KEY={path}.key "
-                + $"ORDO_CA={ca.CertificatePath}";
+            : "for the CLI: "
+                + ShellCommand.Format(
+                    $"export ORDO_CERTIFICATE={path}.pem ORDO_CERTIFICATE_KEY={path}.key ORDO_CA={ca.CertificatePath}"
+                );
         parsed.PrintResult(
             $"created {path}.pem and {path}.key, signed by the CA in {directory}{Environment.NewLine}{advice}",
             files

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 
 namespace Ordo.Cli.Lab;
 
@@ -58,7 +59,8 @@ internal sealed class LabWebAssets : IDisposable
         return root is null
             ? throw CommandException.Usage(
                 "The source code of the lab was not found, so the lab cannot be built. Unpack lab.zip from "
-                    + $"an Ordo release into a folder, and then run: {ProgramName.AsInvoked} lab FOLDER."
+                    + "an Ordo release into a folder, and then run: "
+                    + $"{ShellCommand.Quote(ProgramName.AsInvoked)} lab FOLDER."
             )
             : new LabWebAssets(await BuildIfSourcesChangedAsync(root, stop), root);
     }
@@ -179,7 +181,7 @@ internal sealed class LabWebAssets : IDisposable
             throw new CommandException(
                 $"Cannot start the bash script that builds the lab ({exception.Message}). To use a prebuilt "
                     + "lab, unpack lab.zip from an Ordo release into a folder, and then run: "
-                    + $"{ProgramName.AsInvoked} lab FOLDER."
+                    + $"{ShellCommand.Quote(ProgramName.AsInvoked)} lab FOLDER."
             );
         }
     }

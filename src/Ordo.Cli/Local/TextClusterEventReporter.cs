@@ -1,5 +1,6 @@
 using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
@@ -38,9 +39,10 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
 
         // If the user has saved contexts, a command without --server could go to another cluster.
         var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10 && !File.Exists(ContextFile.FilePath);
+        var ports = string.Join(',', _members.Select(member => member.ApiPort));
         var server = isDefault
             ? ""
-            : $" --server {first.UrlHost}:{string.Join(',', _members.Select(member => member.ApiPort))}";
+            : ShellCommand.Format($" --server {first.UrlHost}:{ports}");
         var lateSuffix =
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.UrlHost}:{first.ApiPort}/");
@@ -48,10 +50,10 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         var endpoints = _members.Select(member => $"{member.UrlHost}:{member.ApiPort}");
         WriteLine($"applications connect to: {string.Join(',', endpoints)}");
         WriteLine("to get the next ID, run one of these commands in another terminal:");
-        WriteLine($"  {ProgramName.AsInvoked} next tickets{server}");
-        WriteLine($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next");
+        WriteLine($"  {ShellCommand.Quote(ProgramName.AsInvoked)} next tickets{server}");
+        WriteLine(ShellCommand.Format($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next"));
         WriteLine("to see the members and their leader:");
-        WriteLine($"  {ProgramName.AsInvoked} cluster status{server}");
+        WriteLine($"  {ShellCommand.Quote(ProgramName.AsInvoked)} cluster status{server}");
     }
 
     public void OnLateMemberReady(ClusterFileMember member) => WriteLine($"member {member.Id} is ready too");

@@ -3,6 +3,7 @@ using Ordo.Cli.Audit;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 using Ordo.Server.Features;
 using Proto = Ordo.Protocol.V1;
 
@@ -177,14 +178,16 @@ internal static class SeqRegisterCommand
         {
             var hint =
                 await sequence.GetAsync() is { Register: { } register } && MayHaveTrimmedNumbers(register)
-                    ? $" They may have been trimmed. To check, run 'ordo seq get {sequence.Name}'."
+                    ? " They may have been trimmed. To check, run "
+                        + ShellCommand.Mention($"ordo seq get {sequence.Name}")
+                        + "."
                     : "";
             StandardError.WriteLine($"the register has no matching numbers.{hint}");
         }
     }
 
     private static void PrintContinuation(string nextAfter) =>
-        StandardError.WriteLine($"more numbers may follow. To continue, use --after '{nextAfter}'.");
+        StandardError.WriteLine($"more numbers may follow. To continue, use --after {ShellCommand.Quote(nextAfter)}");
 
     private static bool MayHaveTrimmedNumbers(RegisterInfo register) =>
         register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.Trimmed);

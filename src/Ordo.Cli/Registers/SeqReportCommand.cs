@@ -4,6 +4,7 @@ using Ordo.Cli.Audit;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 using Ordo.Server.Json;
 using Proto = Ordo.Protocol.V1;
 
@@ -50,7 +51,9 @@ internal static class SeqReportCommand
 
     private static async Task<string> GetOnlyPeriodAsync(ISequence sequence) =>
         await sequence.GetAsync() is { Register.Period: not NumberPeriod.Never }
-            ? throw CommandException.Usage($"Add --period. 'ordo seq get {sequence.Name}' lists the periods.")
+            ? throw CommandException.Usage("Add --period. "
+                    + ShellCommand.Mention($"ordo seq get {sequence.Name}")
+                    + " lists the periods.")
             : StateMachine.PeriodRule.NeverResettingPeriodName;
 
     private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period)

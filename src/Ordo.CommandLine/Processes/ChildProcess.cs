@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Ordo.Primitives;
 
 namespace Ordo.CommandLine;
 
@@ -137,7 +138,8 @@ public sealed class ChildProcess : IDisposable
         FormatCommandLine([ProgramName.AsInvoked, .. arguments]);
 
     /// <summary>Joins arguments into a shell command, and quotes them where necessary.</summary>
-    public static string FormatCommandLine(IEnumerable<string> arguments) => string.Join(' ', arguments.Select(Quote));
+    public static string FormatCommandLine(IEnumerable<string> arguments) =>
+        string.Join(' ', arguments.Select(ShellCommand.Quote));
 
     /// <summary>Asks the child to shut down, and kills it if it does not exit in time.</summary>
     public async Task StopAsync()
@@ -176,23 +178,6 @@ public sealed class ChildProcess : IDisposable
         }
 
         _ = Libc.ChangeSignalMask(Libc.UnblockSignals, Libc.SignalSet.Of(Libc.SigChld), out _);
-    }
-
-    private static string Quote(string argument)
-    {
-        var safeSymbols = $"-_./:=+,{Path.DirectorySeparatorChar}";
-        if (
-            argument.All(character =>
-                char.IsAsciiLetterOrDigit(character) || safeSymbols.Contains(character, StringComparison.Ordinal)
-            )
-        )
-        {
-            return argument;
-        }
-
-        return OperatingSystem.IsWindows()
-            ? $"\"{argument}\""
-            : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     }
 
     private void OnOutputLine(string? line)

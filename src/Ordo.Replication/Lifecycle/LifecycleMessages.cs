@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Replication;
@@ -42,7 +43,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             DirectoryState.Uninitialized when machine.Identity.DiscoveredClusterId != Guid.Empty =>
                 $"This member does not belong to cluster {machine.Identity.DiscoveredClusterId} yet. If it has run "
                     + "before, check the path of its data directory. "
-                    + $"To add it, run 'ordo cluster add {self.PeerAddress}'.",
+                    + $"To add it, run {ShellCommand.Mention($"ordo cluster add {self.PeerAddress}")}.",
             DirectoryState.Uninitialized when externalLog is ExternalLogState.InUse log => DescribeLogInUse(
                 log.ClusterId
             ),

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ordo.Primitives;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -60,7 +61,7 @@ internal static class CommandErrors
             TopicCommand =>
                 $"The topic '{name}' exists with {difference}. Use the existing settings, or update the topic.",
             _ => $"The sequence '{name}' exists with {difference}. Use the existing settings, which "
-                + $"'ordo seq get {name}' lists, or choose another name.",
+                + $"{ShellCommand.Mention($"ordo seq get {name}")} lists, or choose another name.",
         };
     }
 

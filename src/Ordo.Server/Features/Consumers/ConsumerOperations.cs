@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
@@ -174,7 +175,7 @@ internal static class ConsumerOperations
             Message =
                 $"The messages at offsets {consumer.NextOffset} to {lastTrimmed} were trimmed before the consumer "
                 + "acknowledged them. To continue without them, run "
-                + $"'ordo consumer update {consumer.TopicName} {consumer.Name} --oldest'.",
+                + $"{ShellCommand.Mention($"ordo consumer update {consumer.TopicName} {consumer.Name} --oldest")}.",
         };
     }
 

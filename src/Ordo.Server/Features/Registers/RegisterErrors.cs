@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -32,14 +33,14 @@ internal static class RegisterErrors
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.NotFound,
                 $"'{name}' has no such period. A period has a name such as 2026, 2026-Q4 or 2026-W53. To list the "
-                    + $"periods, run 'ordo seq get {name}'."
+                    + $"periods, run {ShellCommand.Mention($"ordo seq get {name}")}."
             ),
             CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
             CommandStatus.NumberVoided => NumbersVoided(result.GetPayload<IssuedIds>()),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NotFound,
                 $"'{name}' has issued no {DescribeNumber(command, number)}. A number must be written in full. "
-                    + $"To list the issued numbers, run 'ordo seq register {name}'."
+                    + $"To list the issued numbers, run {ShellCommand.Mention($"ordo seq register {name}")}."
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.FormatMismatch,
@@ -52,7 +53,8 @@ internal static class RegisterErrors
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.NotEmpty,
                 $"The register of '{name}' has entries. Close their periods, and delete the entries with "
-                    + $"'ordo seq trim {name} --through PERIOD'. A purge needs only that the periods are closed."
+                    + ShellCommand.Mention($"ordo seq trim {name} --through PERIOD")
+                    + ". A purge needs only that the periods are closed."
             ),
             CommandStatus.RegisterChanged => new(
                 OrdoErrorCode.RegisterChanged,
@@ -157,7 +159,7 @@ internal static class RegisterErrors
         new(
             OrdoErrorCode.Rejected,
             $"The period {period.PeriodName} of '{name}' is open, so nothing was trimmed. Close it first with "
-                + $"'ordo seq close {name} {period.PeriodName}'."
+                + $"{ShellCommand.Mention($"ordo seq close {name} {period.PeriodName}")}."
         );
 
     private static OperationError KeysStillRetained(RetainedPeriod period, string name) =>

@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -24,7 +25,9 @@ internal static class SequenceErrors
             CommandStatus.KeysArePermanent => new(
                 OrdoErrorCode.Rejected,
                 $"The keys of '{name}' cannot expire, because a retry would give a document a second number. To "
-                    + $"delete closed periods with their keys, run 'ordo seq trim {name} --through PERIOD'."
+                    + "delete closed periods with their keys, run "
+                    + ShellCommand.Mention($"ordo seq trim {name} --through PERIOD")
+                    + "."
             ),
             CommandStatus.SequenceExhausted => new(OrdoErrorCode.Exhausted, DescribeExhaustion(command, name)),
 
@@ -47,7 +50,7 @@ internal static class SequenceErrors
                 OrdoErrorCode.Rejected,
                 $"Nothing was skipped, because '{name}' has already resumed, and skipped fewer IDs then than this "
                     + "request specifies. A sequence skips IDs only once. To raise it now, add its highest ID to the "
-                    + $"numbers in use, or run 'ordo seq advance {name} --after ID'."
+                    + $"numbers in use, or run {ShellCommand.Mention($"ordo seq advance {name} --after ID")}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.SequenceSuspended,
@@ -95,7 +98,7 @@ internal static class SequenceErrors
         return new(
             OrdoErrorCode.SequenceDeleted,
             $"The sequence '{name}' was deleted. {continuation} To start over, which can repeat its numbers, run "
-                + $"'ordo seq delete {name} --purge' first."
+                + $"{ShellCommand.Mention($"ordo seq delete {name} --purge")} first."
         );
     }
 
@@ -130,7 +133,8 @@ internal static class SequenceErrors
             OrdoErrorCode.FormatMismatch,
             $"{number.Number} is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead of the counter of "
                 + $"'{name}', so it is probably mistyped. If it is correct, raise the counter in steps. Run "
-                + $"'ordo seq advance {name} --after {number.HighestAllowedNumber}', and then repeat this request."
+                + ShellCommand.Mention($"ordo seq advance {name} --after {number.HighestAllowedNumber}")
+                + ", and then repeat this request."
         );
 
     private static string FormatIdCount(long count) => count == 1 ? "1 ID" : $"{count} IDs";

@@ -70,6 +70,11 @@ const escapeCodeUnit = unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4,
 /** Makes invisible characters visible, such as \u202e. Tabs and line breaks remain. */
 export const escapeControls = text => text.replace(invisible, found => found.split('').map(escapeCodeUnit).join(''));
 
+const quoteForShell = text => (/^[\w./:=+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+/** A template tag for a command that the user can paste into a shell. It quotes each value that needs it. */
+export const shell = (parts, ...values) => String.raw(parts, ...values.map(String).map(quoteForShell));
+
 /** Several people can share a user, so the subject of the token follows if there is one. */
 export const formatPerson = (user, subject) => (subject ? `${user} (${subject})` : user);
 

@@ -1,6 +1,6 @@
 import { getList } from '../api.js';
 import { Card, empty, html, loaded, pageSize, table } from '../components.js';
-import { formatCount, formatPerson, formatTime } from '../format.js';
+import { formatCount, formatPerson, formatTime, shell } from '../format.js';
 import { useQuery } from '../query.js';
 
 export const changeColumns = [
@@ -25,7 +25,7 @@ export function History({ name, maxRows = pageSize }) {
   const query = { name, actionPrefix: 'sequence.', descending: true };
   const result = useQuery(signal => getList('v1/audit', 'records', query, maxRows, signal), [name], 10_000);
   const render = list => [
-    truncationWarning(list, `ordo audit --name ${name}`),
+    truncationWarning(list, shell`ordo audit --name ${name}`),
     list.items.length > 0
       ? table(list.items, record => record.offset, changeColumns)
       : empty('No changes are recorded.'),

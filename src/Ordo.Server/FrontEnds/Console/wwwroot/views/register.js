@@ -16,7 +16,7 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatBytes, formatPerson, formatTime } from '../format.js';
+import { formatBytes, formatPerson, formatTime, shell } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 import { checkRegister, findEntry } from './register-check.js';
@@ -54,7 +54,7 @@ export function Register({ name, query, permissions }) {
   const noRows =
     Object.keys(query).length > 0
       ? empty('No numbers match.')
-      : empty('The register is empty. Request a number:', `ordo next ${name} --key order-1`);
+      : empty('The register is empty. Request a number:', shell`ordo next ${name} --key order-1`);
   const render = numbers => [
     numbers.length === 0 ? noRows : numberTable(name, numbers.slice(0, pageSize), permissions.has('write', name)),
     pager(query.after, numbers.length > pageSize && numbers[pageSize - 1].number),

@@ -2,7 +2,7 @@
 import { useContext } from 'preact/hooks';
 import { get, getList, segment } from '../api.js';
 import { Card, ClusterName, Page, button, empty, facts, html, loaded, table } from '../components.js';
-import { formatTime, timeZone } from '../format.js';
+import { formatTime, shell, timeZone } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 import { History, changeColumns, truncationWarning } from './history.js';
@@ -14,7 +14,7 @@ const maxRows = 5000;
 export function Report({ name, period }) {
   const result = useQuery(signal => loadReport(name, period, signal), [name, period], 30_000);
   const clusterName = useContext(ClusterName);
-  const command = `ordo seq report ${name} --period ${period}`;
+  const command = shell`ordo seq report ${name} --period ${period}`;
   const render = ({ counters, exceptions, records, closedAt, loadedAt }) => html`
     <${Card}>
       ${facts({

@@ -15,7 +15,7 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatDuration, parseDuration, plural, toMilliseconds } from '../format.js';
+import { formatCount, formatDuration, parseDuration, plural, shell, toMilliseconds } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
@@ -162,7 +162,7 @@ function periods(sequence, after, isAdmin) {
   if (periods.length === 0) {
     const today = new Date().toISOString().slice(0, 10);
     const seriesOption = hasSeries(sequence) ? ' --series A' : '';
-    return empty('A period begins with its first number:', `ordo next ${name} --date ${today}${seriesOption}`);
+    return empty('A period begins with its first number:', shell`ordo next ${name} --date ${today}` + seriesOption);
   }
   const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
   const toggle = row =>

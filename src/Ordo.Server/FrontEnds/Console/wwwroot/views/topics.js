@@ -2,7 +2,7 @@ import { useRef, useState } from 'preact/hooks';
 import { get, segment, send } from '../api.js';
 import { Card, Page, badge, button, empty, facts, html, linkButton, loaded, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex } from '../format.js';
+import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex, shell } from '../format.js';
 import { NameList } from '../name-list.js';
 import { isAuditName } from '../permissions.js';
 import { useQuery } from '../query.js';
@@ -103,7 +103,7 @@ function Messages({ topic, upTo }) {
   const noRows =
     upTo && upTo < topic.firstOffset
       ? empty(`The messages before offset ${topic.firstOffset} have been trimmed.`)
-      : empty('The topic has no messages. Publish one:', `ordo topic publish ${topic.name} hello`);
+      : empty('The topic has no messages. Publish one:', shell`ordo topic publish ${topic.name} hello`);
   const render = messages =>
     messages.length === 0 ? noRows : table(messages.toReversed(), message => message.offset, columns);
   return html`
