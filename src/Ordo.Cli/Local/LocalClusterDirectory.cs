@@ -1,5 +1,6 @@
 using Ordo.CommandLine;
 using Ordo.Replication;
+using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -224,11 +225,17 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
         }
 
+        var options = ServerConfiguration.ReadFromEnvironment(cluster);
+        if (StartupSecurity.FindRefusalOfNewCluster(options, hasUsers: false) is { } refusal)
+        {
+            throw new CommandException($"Cannot create a new cluster. {refusal}");
+        }
+
         if (etcd is null)
         {
             DataDirectories.InitializeCluster(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
-                ServerConfiguration.ReadAdminTokenHashFromEnvironment()
+                AdminTokenSetting.GetHash(options.FirstAdminToken)
             );
         }
 

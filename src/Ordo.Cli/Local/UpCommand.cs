@@ -45,6 +45,7 @@ internal static class UpCommand
         };
         backend.AcceptOnlyFromAmong("raft", "etcd");
         var superUser = ZooKeeperSuperUserOption.Create();
+        var insecure = InsecureOption.Create();
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Restart a member automatically if it exits." };
         var command = new CliCommand(
@@ -63,6 +64,7 @@ internal static class UpCommand
             etcd,
             etcdPrefix,
             superUser,
+            insecure,
             processes,
             restart,
         };
@@ -82,6 +84,7 @@ internal static class UpCommand
                 Environment.SetEnvironmentVariable(ZooKeeperSuperUserOption.VariableName, credentials);
             }
 
+            InsecureOption.ApplyToEnvironment(parsed, insecure);
             RequireRocksDb();
             await PreviousRun.WaitForExitAsync(parsed.GetRequiredValue(data), PreviousRun.ExitTimeout);
             using var folder = LocalClusterDirectory.OpenOrCreate(

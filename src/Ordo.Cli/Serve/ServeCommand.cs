@@ -25,12 +25,7 @@ internal static class ServeCommand
             Description = "The data directory of this member. It overrides the configuration file.",
             HelpName = "DIR",
         };
-        var insecure = new Option<bool>("--insecure")
-        {
-            Description =
-                "Allow 'ordo cluster init' although this member accepts remote connections and lacks TLS or an "
-                + "admin token.",
-        };
+        var insecure = InsecureOption.Create();
         var backend = new Option<string?>("--backend")
         {
             Description = "The log backend: raft (the default) or etcd.",

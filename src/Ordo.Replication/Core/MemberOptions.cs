@@ -24,6 +24,9 @@ public sealed record MemberOptions
     /// <summary>Whether the member can use TLS on peer connections.</summary>
     public bool SupportsPeerTls { get; init; }
 
+    /// <inheritdoc cref="MemberExposure"/>
+    public MemberExposure Exposure { get; init; }
+
     /// <summary>
     /// The maximum number of pending commands of one user. Further commands fail as unavailable. Renewals,
     /// administrative commands and cleanups are each counted separately. The default is four times the largest

@@ -39,6 +39,9 @@ public sealed record Handshake(
     /// <inheritdoc cref="MemberOptions.MaxDiskBudgetBytes"/>
     public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
 
+    /// <inheritdoc cref="MemberExposure"/>
+    public MemberExposure Exposure { get; init; }
+
     /// <summary>Whether the sender can participate in an initialization. Null if it belongs to a cluster.</summary>
     public InitializationReport? InitializationReport { get; init; }
 

@@ -22,8 +22,8 @@ public sealed record LifecycleOptions
     /// <summary>How long a starting member waits for the handshakes of its peers.</summary>
     public required TimeSpan PeerHandshakeTimeout { get; init; }
 
-    /// <summary>Why this member's settings do not allow a new cluster, or null if they do.</summary>
-    public string? InitializationRefusal { get; init; }
+    /// <inheritdoc cref="MemberExposure"/>
+    public MemberExposure Exposure { get; init; }
 
     /// <summary>
     /// How long a member with an empty data directory listens for an existing cluster before it participates in an

@@ -199,7 +199,7 @@ public sealed partial class LifecycleMachine
             _messages.DescribeSharedSettings(_externalLog),
             Options.AdminTokenHash,
             identity.AcceptedProposal,
-            Options.InitializationRefusal
+            ExposureRule.FindRefusal(_self.Id.Value, Options.Exposure, hasUsers: false)
         );
         return _externalLog switch
         {

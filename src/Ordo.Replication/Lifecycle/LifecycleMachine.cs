@@ -186,6 +186,7 @@ public sealed partial class LifecycleMachine
             MaxFeatureLevel = Options.MaxFeatureLevel,
             MaxBudgetBytes = Options.MaxBudgetBytes,
             MaxDiskBudgetBytes = Options.MaxDiskBudgetBytes,
+            Exposure = Options.Exposure,
             InitializationReport = CreateInitializationReport(),
         };
     }

@@ -27,7 +27,11 @@ internal sealed class ClusterTracker
             step.Options.SupportsPeerTls,
             step.Options.MaxFeatureLevel,
             () => applied.State.Quotas
-        );
+        )
+        {
+            OwnExposure = step.Options.Exposure,
+            HasUsers = () => applied.State.AccessControl.Users.Count > 0,
+        };
         _hashChecker = new StateHashChecker { ParticipatingMemberCount = Configuration.Voters.Count };
         Peers = new PeerStatusTable(step);
         OwnEntry = Configuration.FindMember(step.Self);

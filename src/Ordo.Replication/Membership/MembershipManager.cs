@@ -59,6 +59,10 @@ internal sealed class MembershipManager(
     /// <summary>The latest configuration that this member has adopted.</summary>
     public ClusterConfiguration Configuration { get; private set; } = configuration;
 
+    public MemberExposure OwnExposure { get; init; }
+
+    public Func<bool> HasUsers { get; init; } = () => false;
+
     private bool IsChangeInProgress => _proposal is { IsPending: true };
 
     public void OnHandshake(Handshake handshake, Instant now)
@@ -104,7 +108,31 @@ internal sealed class MembershipManager(
 
     /// <summary>Returns why a member that is waiting to join or to vote is refused, or null.</summary>
     public string? FindRefusal(MemberEntry entry) =>
-        entry is { IsWaitingToJoin: true } or { IsVoter: false, ShouldBeVoter: true } ? CheckCapacity(entry) : null;
+        entry switch
+        {
+            { IsWaitingToJoin: true } => CheckExposure(entry) ?? CheckCapacity(entry),
+            { IsVoter: false, ShouldBeVoter: true } => CheckCapacity(entry),
+            _ => null,
+        };
+
+    /// <remarks>
+    /// If the cluster is open to other machines already, a member may return to its old address. Such a cluster can
+    /// then still replace a corrupt member without an operator.
+    /// </remarks>
+    private string? CheckExposure(MemberEntry entry)
+    {
+        var handshake = _lastHandshakeByMemberNumber.GetValueOrDefault(entry.Id.Value).Handshake;
+        if (handshake is not { SenderConfiguration: null })
+        {
+            return null;
+        }
+
+        var isClusterOpen = ExposureRule.FindRefusal(self.Value, OwnExposure, HasUsers()) is not null;
+        var keepsAddress = entry.PeerAddress.Length == 0 || entry.PeerAddress == handshake.PeerAddress;
+        return isClusterOpen && keepsAddress
+            ? null
+            : ExposureRule.FindRefusal(entry.Id.Value, handshake.Exposure, HasUsers());
+    }
 
     private string? CheckCapacity(MemberEntry entry)
     {
@@ -400,6 +428,11 @@ internal sealed class MembershipManager(
                     : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );
+        }
+
+        if (ExposureRule.FindRefusal(number, newMember.Exposure, HasUsers()) is { } exposed)
+        {
+            return (null, exposed);
         }
 
         if (MemberCapacity.CheckCanJoin(newMember.From, newMember, getQuotas()) is { } refusal)

@@ -60,6 +60,7 @@ internal static class ProtobufMapper
             InitializationReport = handshake.InitializationReport is { } report ? ToMessage(report) : null,
             OfferedProposal = ToBytes(handshake.OfferedProposal),
             IsSnapshotTransfer = handshake.IsSnapshotTransfer,
+            Exposure = (int)handshake.Exposure,
         };
     }
 
@@ -111,6 +112,7 @@ internal static class ProtobufMapper
             InitializationReport = report,
             OfferedProposal = offered,
             IsSnapshotTransfer = message.IsSnapshotTransfer,
+            Exposure = (MemberExposure)message.Exposure,
         };
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Ordo.Replication;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -12,22 +13,32 @@ internal static partial class StartupSecurity
     private static readonly TimeSpan UserCheckTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan UserCheckRetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Returns why a standalone member must not become part of a new cluster, or null if it may. On a non-loopback
-    /// address, it needs mutual TLS and an admin token, unless the operator accepts the risk with <c>--insecure</c>.
-    /// </summary>
-    /// <remarks>Such a member still starts, because it may be about to join an existing cluster.</remarks>
-    public static string? GetInitializationRefusal(OrdoMemberOptions options, IPAddress address)
+    /// <summary>Returns what the settings of a member lack in order to serve other machines safely.</summary>
+    /// <remarks>
+    /// <see cref="ExposureRule"/> keeps such a member from creating or joining a cluster. The member still starts, so
+    /// that an upgrade stops no cluster.
+    /// </remarks>
+    public static MemberExposure GetExposure(OrdoMemberOptions options)
     {
-        if (options.AllowsInsecureInitialization || IsProtected(options, address, needsAdminToken: true))
+        var hasTls = options.TlsFiles.CaPath.Length > 0;
+        var isSecured = hasTls && options.FirstAdminToken.Length > 0;
+        if (isSecured || options.AllowsInsecureInitialization || !IsReachableFromOtherMachines(options))
         {
-            return null;
+            return MemberExposure.None;
         }
 
-        return $"{DescribeExposure(options, address)} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
-            + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken}. "
-            + "To create the cluster without security, restart the members with --insecure.";
+        return hasTls ? MemberExposure.NeedsUsers : MemberExposure.NeedsTls;
     }
+
+    /// <summary>Returns why the configured members must not form a new cluster, or null if they may.</summary>
+    /// <param name="options">The member list, and the settings that all members share.</param>
+    /// <param name="hasUsers">Whether the new cluster starts with users from a backup.</param>
+    public static string? FindRefusalOfNewCluster(OrdoMemberOptions options, bool hasUsers) =>
+        options
+            .Members.Select(member =>
+                ExposureRule.FindRefusal(member.Id, GetExposure(options with { MemberId = member.Id }), hasUsers)
+            )
+            .FirstOrDefault(refusal => refusal is not null);
 
     /// <summary>
     /// Logs a warning if the member is unprotected on a non-loopback address. A member is unprotected if it has no
@@ -40,7 +51,7 @@ internal static partial class StartupSecurity
         ILogger log
     )
     {
-        var mayBeInitialized = host.ClusterId == Guid.Empty && options.InitializationRefusal is null;
+        var mayBeInitialized = host.ClusterId == Guid.Empty && options.Exposure == MemberExposure.None;
         if (!IsProtected(options, address, needsAdminToken: mayBeInitialized))
         {
             LogInsecureListener(log, DescribeExposure(options, address));
@@ -101,6 +112,19 @@ internal static partial class StartupSecurity
         }
 
         return null;
+    }
+
+    private static bool IsReachableFromOtherMachines(OrdoMemberOptions options)
+    {
+        try
+        {
+            return options.SelfMemberEntry.GetOpenPorts().Any()
+                && !IPAddress.IsLoopback(KestrelSetup.ResolveListenAddress(options));
+        }
+        catch (ServerStartException)
+        {
+            return true; // A name that cannot be resolved here may be resolved on the member's own machine.
+        }
     }
 
     private static bool IsProtected(OrdoMemberOptions options, IPAddress address, bool needsAdminToken) =>

@@ -42,8 +42,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     {
         var address = KestrelSetup.ResolveListenAddress(options);
         var certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
-        options = options with { Certificate = certificate };
-        options.InitializationRefusal = StartupSecurity.GetInitializationRefusal(options, address);
+        options = options with { Certificate = certificate, Exposure = StartupSecurity.GetExposure(options) };
         var host = MemberHost.Open(options, loggerFactory);
         try
         {

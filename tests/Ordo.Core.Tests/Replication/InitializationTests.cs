@@ -189,7 +189,7 @@ public sealed class InitializationTests : IDisposable
             "member list [1, 3]" => Defaults with { Members = [Defaults.Members[0], Defaults.Members[2]] },
             "peer TLS on" => Defaults with { SupportsPeerTls = true },
             "admin token" => Defaults with { AdminTokenHash = AdminTokenHash },
-            _ => Defaults with { InitializationRefusal = problem },
+            _ => Defaults with { Exposure = MemberExposure.NeedsTls },
         };
         Restart(3, options);
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Replication;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
+using Ordo.Server.Tests.Embedded;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.Runtime;
 using Ordo.StateMachine;
@@ -51,6 +52,62 @@ public sealed class StartupSecurityTests
                 .GetMessages(LogLevel.Warning)
                 .Any(message => message.Contains("not secured", StringComparison.Ordinal))
         );
+    }
+
+    [Theory]
+    [InlineData("127.0.0.2", "", "", false, null)]
+    [InlineData("192.0.2.1", "", "token", true, "without TLS")]
+    [InlineData("192.0.2.1", "ca.pem", "", false, "without users")]
+    [InlineData("192.0.2.1", "ca.pem", "", true, null)]
+    [InlineData("192.0.2.1", "ca.pem", "token", false, null)]
+    public void New_cluster_needs_TLS_and_users_if_any_member_serves_other_machines(
+        string secondAddress,
+        string ca,
+        string adminToken,
+        bool hasUsers,
+        string? expected
+    )
+    {
+        var options = new OrdoMemberOptions
+        {
+            Members = [new(1, "127.0.0.1", 7410, 7412, "a"), new(2, secondAddress, 0, 7422, "b")],
+            TlsFiles = new TlsFilePaths("", "", ca),
+            FirstAdminToken = adminToken,
+        };
+
+        var refusal = StartupSecurity.FindRefusalOfNewCluster(options, hasUsers);
+
+        Assert.Equal(expected is null, refusal is null);
+        Assert.Contains(expected ?? "", refusal ?? "", StringComparison.Ordinal);
+        Assert.Null(StartupSecurity.FindRefusalOfNewCluster(options with { AllowsInsecureInitialization = true }, false));
+    }
+
+    /// <summary>No machine has this address, so a member that passes the check fails to open its port.</summary>
+    [Theory]
+    [InlineData("false", false, "Ordo:insecure")]
+    [InlineData("true", false, "not an address of this machine")]
+    [InlineData("false", true, "not an address of this machine")]
+    [Kind(TestKind.RealTime)]
+    public async Task Exposed_embedded_member_needs_insecure_or_data(string insecure, bool hasData, string expected)
+    {
+        await using var harness = new EmbeddedHostHarness();
+        if (hasData)
+        {
+            await ((IAsyncDisposable)await harness.StartHostAsync()).DisposeAsync();
+        }
+
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
+            harness.StartHostAsync(
+                new()
+                {
+                    ["Ordo:listen"] = "192.0.2.1",
+                    ["Ordo:apiPort"] = $"{TestPortAllocator.AllocateTcp()}",
+                    ["Ordo:insecure"] = insecure,
+                }
+            )
+        );
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -32,6 +32,7 @@ internal sealed partial class EmbeddedMember
             );
         }
 
+        ThrowIfSingleMemberIsExposed();
         await StartMemberAsync(host, cancellationToken);
         await InitializeSingleMemberAsync(host, cancellationToken);
         await DisposeAsync();
@@ -48,6 +49,15 @@ internal sealed partial class EmbeddedMember
                     + "before, check the path (Ordo:data) and its volume. Only for a new installation, run the "
                     + $"application once with {InitArgument.Name}."
             );
+        }
+    }
+
+    /// <summary>Fails before the ports are opened if the initialization would be refused anyway.</summary>
+    private void ThrowIfSingleMemberIsExposed()
+    {
+        if (Options.Members.Count == 1 && ExposureRule.FindRefusal(Id, Options.Exposure, hasUsers: false) is { } reason)
+        {
+            throw new ServerStartException($"Cannot initialize the Ordo member in {Options.DataDirectory}. {reason}");
         }
     }
 

@@ -6,6 +6,7 @@ using Ordo.Client.Declarations;
 using Ordo.Client.Hosting;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -68,6 +69,7 @@ internal sealed partial class EmbeddedMember(
         if (host.ClusterId == Guid.Empty)
         {
             ThrowIfInitArgumentIsRequired();
+            ThrowIfSingleMemberIsExposed();
         }
 
         await StartMemberAsync(host, cancellationToken);
@@ -153,6 +155,7 @@ internal sealed partial class EmbeddedMember(
     private MemberHost OpenMember()
     {
         Options.Certificate = ReloadingCertificateProvider.Load(Options.TlsFiles, loggerFactory, Options.Clock);
+        Options.Exposure = StartupSecurity.GetExposure(Options);
         return _memberHost = openHost(Options, loggerFactory);
     }
 

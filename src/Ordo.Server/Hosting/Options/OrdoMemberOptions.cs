@@ -254,8 +254,8 @@ public sealed record OrdoMemberOptions
     [Setting(SettingKeys.IssuerTokenFile)]
     internal string IssuerTokenPath { get; set; } = "";
 
-    /// <summary>Whether a new cluster may listen on a non-loopback address without TLS and an admin.</summary>
-    [Setting("insecure", Scope = SettingScope.Standalone)]
+    /// <summary>Whether a new cluster or member may listen on a non-loopback address without TLS and users.</summary>
+    [Setting("insecure")]
     internal bool AllowsInsecureInitialization { get; set; }
 
     /// <summary>The URL of an OpenTelemetry collector for metrics and traces. Empty for none.</summary>
@@ -302,8 +302,8 @@ public sealed record OrdoMemberOptions
     /// </summary>
     internal bool IsInitializedByHost { get; set; }
 
-    /// <summary>Why this member must not become part of a new cluster, or null. It is set at startup.</summary>
-    internal string? InitializationRefusal { get; set; }
+    /// <summary>What this member lacks in order to serve other machines safely. It is set at startup.</summary>
+    internal Replication.MemberExposure Exposure { get; set; }
 
     /// <summary>Replaces the measured size of the volume, so that tests do not depend on the machine's disk.</summary>
     internal long? VolumeBytes { get; set; }

@@ -66,14 +66,14 @@ internal sealed class ServerConfiguration
     /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
     public static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
 
-    /// <summary>Reads the hash of the admin token from the environment, for a cluster that has no file yet.</summary>
+    /// <summary>Reads the settings in the environment, for a cluster that has no file yet.</summary>
     /// <exception cref="ConfigurationException">A value is not allowed.</exception>
-    public static string ReadAdminTokenHashFromEnvironment()
+    public static OrdoMemberOptions ReadFromEnvironment(ClusterFile cluster)
     {
         var root = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build();
         var errors = new SettingErrorFormatter(keyPrefix: "", _ => "environment");
         var options = new SettingsBinder(SettingScope.Standalone, errors).Bind(root);
-        return AdminTokenSetting.GetHash(options.FirstAdminToken);
+        return options with { Members = [.. cluster.Members] };
     }
 
     /// <summary>Returns the name of the environment variable for a setting.</summary>

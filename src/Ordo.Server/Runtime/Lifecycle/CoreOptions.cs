@@ -40,7 +40,7 @@ internal static class CoreOptions
             ],
             LogBackend = options.LogBackend.Factory,
             PeerHandshakeTimeout = options.ElectionTimeoutMin,
-            InitializationRefusal = options.InitializationRefusal,
+            Exposure = options.Exposure,
             DiscoveryPeriod = hasPeerPort ? options.DiscoveryPeriod : TimeSpan.Zero,
             SupportsPeerTls = options.SupportsPeerTls,
             AdminTokenHash = AdminTokenSetting.GetHash(options.FirstAdminToken),
@@ -63,6 +63,7 @@ internal static class CoreOptions
             MaxDiskBudgetBytes = GetDiskBudgetBytes(options, disk),
             MaxBudgetBytes = GetMemoryBudgetBytes(options, disk),
             SupportsPeerTls = options.SupportsPeerTls,
+            Exposure = options.Exposure,
             InitialConfiguration = identity.Configuration!,
             RaftOptions = new RaftOptions
             {
