@@ -43,8 +43,9 @@ internal static class OrdoProgram
             {
                 throw RequestFailedException.From(failure);
             }
-            catch (ArgumentException failure) when (failure.Source == typeof(OrdoClient).Assembly.GetName().Name)
+            catch (ArgumentException failure)
             {
+                // The client library checks some arguments, such as dates, and the runtime checks paths.
                 throw CommandException.Usage(ClientErrors.GetMessage(failure));
             }
         }
