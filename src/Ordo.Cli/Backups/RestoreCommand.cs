@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Ordo.Cli.Backups.Format4;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
+using Ordo.Cli.Serve;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
@@ -141,8 +142,9 @@ internal static class RestoreCommand
             1,
             ClusterFile.MaxMembers
         );
+        var insecure = InsecureOption.Create();
         command.Add(source);
-        Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
+        Array.ForEach<Option>([data, members, basePort, config, member, insecure], command.Add);
         var users = new RestoreDropUserOptions();
         users.AddTo(command);
         command.SetAction(parsed =>
@@ -161,6 +163,7 @@ internal static class RestoreCommand
                 );
             }
 
+            InsecureOption.ApplyToEnvironment(parsed, insecure);
             var sourcePath = parsed.GetRequiredValue(source);
             var userChanges = users.Parse(parsed);
             Restore(
@@ -196,12 +199,16 @@ internal static class RestoreCommand
         {
             var target = createTarget();
             target.EnsureEmptyOrInterruptedRestore();
+
+            // Reading the source can take long, so first check everything that does not depend on its users.
+            target.EnsureSecured(hasUsers: true);
             IReadOnlyList<string> unknownUsers = [];
             var (source, configuration) = target.WriteRestoredCluster(import =>
             {
                 var loaded = read(import);
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(loaded.State, now);
+                target.EnsureSecured(hasUsers: loaded.State.AccessControl.Users.Count > 0);
                 var others = target
                     .ClusterFile.Members.Select(member => member.Id)
                     .Where(id => id != target.FirstMemberId);

@@ -3,6 +3,7 @@ using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Storage;
@@ -15,6 +16,7 @@ namespace Ordo.Cli.Backups;
 /// <param name="UsesPeerTls">Whether the members authenticate each other with certificates.</param>
 /// <param name="LogBackend">The log backend of the new cluster, or null for the default.</param>
 /// <param name="ConfigPathToWrite">The <c>ordo.json</c> to create, or null if an existing one is used.</param>
+/// <param name="Options">The settings with which the members will run.</param>
 internal sealed record RestoreTarget(
     string DataDirectory,
     ClusterFile ClusterFile,
@@ -23,7 +25,8 @@ internal sealed record RestoreTarget(
     bool UsesPeerTls,
     ILogBackendFactory? LogBackend,
     string? ConfigPathToWrite,
-    string NextStep
+    string NextStep,
+    OrdoMemberOptions Options
 )
 {
     public static RestoreTarget ForUpCommand(string data, int members, int basePort)
@@ -38,7 +41,8 @@ internal sealed record RestoreTarget(
             UsesPeerTls: false,
             LogBackend: null,
             path,
-            ShellCommand.Format($"ordo up --data {data}")
+            ShellCommand.Format($"ordo up --data {data}"),
+            ServerConfiguration.ReadFromEnvironment(cluster)
         );
     }
 
@@ -56,8 +60,19 @@ internal sealed record RestoreTarget(
             options.TlsFiles.CaPath.Length > 0,
             options.LogBackend.Factory,
             ConfigPathToWrite: null,
-            $"Start member {first} with its data in {directory}, and any other members without data."
+            $"Start member {first} with its data in {directory}, and any other members without data.",
+            options
         );
+    }
+
+    /// <exception cref="CommandException">The new cluster would be open to other machines.</exception>
+    public void EnsureSecured(bool hasUsers)
+    {
+        if (StartupSecurity.FindRefusalOfNewCluster(Options, hasUsers) is { } refusal)
+        {
+            var advice = hasUsers ? "" : " The restored state has no users. --drop-all-users creates an admin.";
+            throw new CommandException($"Nothing was restored: {refusal}{advice}");
+        }
     }
 
     public void EnsureEmptyOrInterruptedRestore()
