@@ -228,9 +228,11 @@ internal static class ConfigureCommand
 
         if (!isCurrent)
         {
-            lines.Add("The context is not the current one. Select it with "
+            lines.Add(
+                "The context is not the current one. Select it with "
                     + ShellCommand.Mention($"ordo context use {directory.Name}")
-                    + ".");
+                    + "."
+            );
         }
 
         lines.Add("Keep the directory private, and back it up. It has the CA's key and the admin's token.");

@@ -120,7 +120,9 @@ internal static class ContextCommand
             var server = context.Server ?? ConnectionResolver.DefaultServers;
             var credentials = context is { Token: null, Certificate: null } ? " without credentials" : "";
             var hint =
-                saved.Current == target ? "It is the current context." : $"Select it with {ShellCommand.Mention($"ordo context use {target}")}.";
+                saved.Current == target
+                    ? "It is the current context."
+                    : $"Select it with {ShellCommand.Mention($"ordo context use {target}")}.";
             parsed.PrintResult($"saved context {target} for {server}{credentials}. {hint}", ToJson(saved, target));
             WarnAboutOverridingVariables();
         });

@@ -40,9 +40,7 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         // If the user has saved contexts, a command without --server could go to another cluster.
         var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10 && !File.Exists(ContextFile.FilePath);
         var ports = string.Join(',', _members.Select(member => member.ApiPort));
-        var server = isDefault
-            ? ""
-            : ShellCommand.Format($" --server {first.UrlHost}:{ports}");
+        var server = isDefault ? "" : ShellCommand.Format($" --server {first.UrlHost}:{ports}");
         var lateSuffix =
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.UrlHost}:{first.ApiPort}/");
@@ -51,7 +49,9 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         WriteLine($"applications connect to: {string.Join(',', endpoints)}");
         WriteLine("to get the next ID, run one of these commands in another terminal:");
         WriteLine($"  {ShellCommand.Quote(ProgramName.AsInvoked)} next tickets{server}");
-        WriteLine(ShellCommand.Format($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next"));
+        WriteLine(
+            ShellCommand.Format($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next")
+        );
         WriteLine("to see the members and their leader:");
         WriteLine($"  {ShellCommand.Quote(ProgramName.AsInvoked)} cluster status{server}");
     }

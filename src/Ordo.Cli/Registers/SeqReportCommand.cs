@@ -51,9 +51,9 @@ internal static class SeqReportCommand
 
     private static async Task<string> GetOnlyPeriodAsync(ISequence sequence) =>
         await sequence.GetAsync() is { Register.Period: not NumberPeriod.Never }
-            ? throw CommandException.Usage("Add --period. "
-                    + ShellCommand.Mention($"ordo seq get {sequence.Name}")
-                    + " lists the periods.")
+            ? throw CommandException.Usage(
+                "Add --period. " + ShellCommand.Mention($"ordo seq get {sequence.Name}") + " lists the periods."
+            )
             : StateMachine.PeriodRule.NeverResettingPeriodName;
 
     private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period)

@@ -26,7 +26,16 @@ internal sealed class BadArgumentTable(string server)
     private static readonly string[] BadAddresses = ["127.0.0.1:99999", "127.0.0.1:x", "[::1", "https://"];
 
     /// <summary>These run until they are stopped, or start programs. They get only rows that do not parse.</summary>
-    private static readonly string[] LongRunningCommands = ["up", "serve", "watch", "lock", "bench next", "demo", "lab"];
+    private static readonly string[] LongRunningCommands =
+    [
+        "up",
+        "serve",
+        "watch",
+        "lock",
+        "bench next",
+        "demo",
+        "lab",
+    ];
 
     public IEnumerable<string[]> CreateRows()
     {
@@ -36,8 +45,15 @@ internal sealed class BadArgumentTable(string server)
 
     private static IEnumerable<string[]> Vary(string[] line, Option option) =>
         option.ValueType == typeof(bool)
-            ? [[.. line, $"{option.Name}=maybe"]]
-            : [[.. line, option.Name], .. GetBadValues(option.HelpName).Select(value => Append(line, option, value))];
+            ?
+            [
+                [.. line, $"{option.Name}=maybe"],
+            ]
+            :
+            [
+                [.. line, option.Name],
+                .. GetBadValues(option.HelpName).Select(value => Append(line, option, value)),
+            ];
 
     private static string[] Append(string[] line, Option option, string value) => [.. line, option.Name, value];
 

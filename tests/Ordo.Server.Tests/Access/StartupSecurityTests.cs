@@ -79,7 +79,9 @@ public sealed class StartupSecurityTests
 
         Assert.Equal(expected is null, refusal is null);
         Assert.Contains(expected ?? "", refusal ?? "", StringComparison.Ordinal);
-        Assert.Null(StartupSecurity.FindRefusalOfNewCluster(options with { AllowsInsecureInitialization = true }, false));
+        Assert.Null(
+            StartupSecurity.FindRefusalOfNewCluster(options with { AllowsInsecureInitialization = true }, false)
+        );
     }
 
     /// <summary>No machine has this address, so a member that passes the check fails to open its port.</summary>

@@ -47,7 +47,12 @@ public static class CsvCharacterEscaper
     /// <summary>Returns the character whose escape starts the text, or null.</summary>
     private static char? ParseEscape(ReadOnlySpan<char> text) =>
         text is ['\\', 'u', _, _, _, _, ..]
-        && ushort.TryParse(text[2..EscapeLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code)
+        && ushort.TryParse(
+            text[2..EscapeLength],
+            NumberStyles.AllowHexSpecifier,
+            CultureInfo.InvariantCulture,
+            out var code
+        )
             ? (char)code
             : null;
 }
