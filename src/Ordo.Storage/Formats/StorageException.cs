@@ -15,7 +15,8 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Move the data directory aside, and replace this member with 'ordo cluster replace'.";
+        "Move the data directory aside, and replace this member with 'ordo cluster replace'. "
+        + "If it is the only voter, restore a backup instead.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")

@@ -108,7 +108,8 @@ public sealed class WalCorruptionTests
         var exception = Assert.Throws<CorruptLogException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
             "'wal-0000000000000001.log' is damaged at offset 136: record 2 is invalid, but record 3 follows at offset 208. "
-                + "Move the data directory aside, and replace this member with 'ordo cluster replace'.",
+                + "Move the data directory aside, and replace this member with 'ordo cluster replace'. "
+                + "If it is the only voter, restore a backup instead.",
             exception.Message
         );
     }
