@@ -16,6 +16,21 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
+    public async Task Large_IDs_are_strings()
+    {
+        await RunAsync("seq create large --format N{id} --start 9007199254740993");
+        await RunAsync("next large --date 2026-12-31");
+
+        await AssertSameAsync("sequences/large", "seq get large");
+        foreach (var command in new[] { "seq register large", "seq report large" })
+        {
+            var json = string.Concat(await _cluster.RunOrdoAndGetOutputAsync([.. command.Split(' '), "--json"]));
+            Assert.Contains(":\"9007199254740993\"", json, StringComparison.Ordinal);
+            Assert.DoesNotContain(":9007199254740993", json, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Sequences_and_registers_equal_the_HTTP_response()
     {
         await RunAsync("next plain");

@@ -45,6 +45,7 @@ async def send(
 
 async def _exchange(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
     query = {name: value for name, value in request.query.items() if value is not None}
+    query["int64"] = "number"  # Python reads every integer exactly, so a large one need not be a string.
     if request.wait > 0:
         query["wait"] = format_duration(request.wait)
     body = dict(request.body)

@@ -28,11 +28,11 @@ internal static class JsonOutput
     };
 
     public static void Print<T>(T value, JsonTypeInfo<T> type) =>
-        Console.Out.WriteLine(Write(writer => JsonSerializer.Serialize(writer, value, type)));
+        Console.Out.WriteLine(FormatNode(JsonSerializer.SerializeToNode(value, type)));
 
     public static void Print(IMessage message) => Console.Out.WriteLine(Format(message));
 
-    public static void Print(JsonObject value) => Console.Out.WriteLine(Write(writer => value.WriteTo(writer)));
+    public static void Print(JsonObject value) => Console.Out.WriteLine(FormatNode(value));
 
     /// <summary>
     /// Prints a result as text, or as JSON if the user has asked for that. The default JSON is <c>{}</c>.
@@ -64,7 +64,7 @@ internal static class JsonOutput
         }
     }
 
-    public static string Format(IMessage message) => ApiJsonWriter.Format(message, int64AsString: false);
+    public static string Format(IMessage message) => ApiJsonWriter.Format(message);
 
     /// <summary>Prints one line on standard error. As JSON, it is a problem like those of the HTTP API.</summary>
     public static void PrintFailure(CommandException failure, bool json)
@@ -99,12 +99,53 @@ internal static class JsonOutput
 
     public static string? FormatDate(DateOnly? date) => date?.ToString("O", CultureInfo.InvariantCulture);
 
-    private static string Write(Action<Utf8JsonWriter> write)
+    private static string FormatNode(JsonNode? value)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(buffer, WriterOptions);
-        write(writer);
+        Write(writer, value);
         writer.Flush();
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
+
+    /// <summary>Writes large integers as strings, as the HTTP API does.</summary>
+    private static void Write(Utf8JsonWriter writer, JsonNode? node)
+    {
+        switch (node)
+        {
+            case null:
+                writer.WriteNullValue();
+                break;
+            case JsonObject fields:
+                writer.WriteStartObject();
+                foreach (var (name, value) in fields)
+                {
+                    writer.WritePropertyName(name);
+                    Write(writer, value);
+                }
+
+                writer.WriteEndObject();
+                break;
+            case JsonArray items:
+                writer.WriteStartArray();
+                foreach (var item in items)
+                {
+                    Write(writer, item);
+                }
+
+                writer.WriteEndArray();
+                break;
+            case JsonValue when IsLargeInteger(node):
+                writer.WriteStringValue(node.ToJsonString());
+                break;
+            default:
+                node.WriteTo(writer);
+                break;
+        }
+    }
+
+    private static bool IsLargeInteger(JsonNode node) =>
+        node.GetValueKind() == JsonValueKind.Number
+        && Int128.TryParse(node.ToJsonString(), CultureInfo.InvariantCulture, out var integer)
+        && !ApiJsonWriter.IsSafeInteger(integer);
 }

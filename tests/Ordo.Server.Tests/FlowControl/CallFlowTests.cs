@@ -198,7 +198,7 @@ public sealed class CallFlowTests : IAsyncLifetime
         var text = string.Concat(Enumerable.Repeat("\u0001😀", 100_000));
         var output = new System.Buffers.ArrayBufferWriter<byte>();
 
-        ApiJsonWriter.Write(output, new Problem { Detail = text }, int64AsString: false);
+        ApiJsonWriter.Write(output, new Problem { Detail = text }, Int64Form.Safe);
 
         Assert.Equal(text, (string?)JsonNode.Parse(output.WrittenSpan)!["detail"]);
         Assert.InRange(output.Capacity, 0, 2 * output.WrittenCount);

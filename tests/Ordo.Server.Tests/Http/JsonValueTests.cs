@@ -8,6 +8,38 @@ public sealed class JsonValueTests(ListeningMemberFixture member) : IClassFixtur
 {
     private readonly TestApiClient _api = member.Api;
 
+    [Theory]
+    [InlineData("safe", "", "9007199254740991", "\"9007199254740992\"")]
+    [InlineData("numbers", "?int64=number", "9007199254740991", "9007199254740992")]
+    [InlineData("strings", "?int64=string", "\"9007199254740991\"", "\"9007199254740992\"")]
+    public async Task Integer_that_a_double_cannot_identify_is_a_string_by_default(
+        string name,
+        string query,
+        string first,
+        string last
+    )
+    {
+        var path = $"/v1/sequences/{name}";
+        AssertCreated(await _api.PutAsync(path, $$"""{"start":{{first}},"format":"N{id}"}"""));
+
+        const string Request = """{"date":"2026-01-01","count":2}""";
+        var next = AssertOk(await _api.SendAsync("POST", $"{path}/next{query}", Request));
+        var entries = AssertOk(await _api.GetAsync($"{path}/register{query}"))["entries"]!.AsArray();
+
+        Assert.Equal((first, last), (next["first"]!.ToJsonString(), next["last"]!.ToJsonString()));
+        Assert.Equal([first, last], entries.Select(entry => entry!["id"]!.ToJsonString()));
+    }
+
+    [Fact]
+    public async Task Large_integer_of_a_response_is_accepted_again()
+    {
+        const string Body = """{"start":9007199254740993}""";
+        var start = AssertCreated(await _api.PutAsync("/v1/sequences/again", Body))["start"]!.ToJsonString();
+
+        Assert.Equal("\"9007199254740993\"", start);
+        AssertOk(await _api.PutAsync("/v1/sequences/again", $$"""{"start":{{start}}}"""));
+    }
+
     [Fact]
     public async Task Only_64_bit_integers_become_strings_on_request()
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -17,7 +18,7 @@ public sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
     /// <summary>The first issued ID. Throws if the request failed.</summary>
     public long FirstIssuedId =>
         StatusCode == HttpStatusCode.OK
-            ? BodyJson.GetProperty("first").GetInt64()
+            ? long.Parse(BodyJson.GetProperty("first").ToString(), CultureInfo.InvariantCulture)
             : throw new InvalidOperationException($"{(int)StatusCode} {Body}");
 
     /// <summary>

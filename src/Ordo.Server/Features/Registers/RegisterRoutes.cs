@@ -61,7 +61,7 @@ internal static class RegisterRoutes
         var lastPart = new ListEntriesResponse();
         using var writer = new ApiJsonWriter(
             call.Response.BodyWriter,
-            RequestBinder.WantsInt64AsString(call.Context.Request)
+            RequestBinder.GetInt64Form(call.Context.Request)
         );
         if (await call.SendPartsAsync(call.Stream(RegisterOperations.ListEntries), Start, Write))
         {

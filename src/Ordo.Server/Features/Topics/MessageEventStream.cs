@@ -92,7 +92,7 @@ internal sealed class MessageEventStream(RestCall call)
     private void WriteEvent(IBufferWriter<byte> output, string fields, IMessage data)
     {
         Encoding.ASCII.GetBytes($"{fields}data: ", output);
-        ApiJsonWriter.Write(output, data, RequestBinder.WantsInt64AsString(call.Context.Request));
+        ApiJsonWriter.Write(output, data, RequestBinder.GetInt64Form(call.Context.Request));
         output.Write("\n\n"u8);
     }
 

@@ -55,8 +55,13 @@ internal sealed class RequestBinder
     /// <summary>Null for a read, which ignores the headers that concern writes.</summary>
     public HeaderBinder? Headers { get; }
 
-    public static bool WantsInt64AsString(HttpRequest http) =>
-        http.QueryString.HasValue && http.Query[Int64Parameter] == "string";
+    public static Int64Form GetInt64Form(HttpRequest http) =>
+        (http.QueryString.HasValue ? http.Query[Int64Parameter].ToString() : "") switch
+        {
+            "number" => Int64Form.AlwaysNumber,
+            "string" => Int64Form.AlwaysString,
+            _ => Int64Form.Safe,
+        };
 
     /// <exception cref="BindingException">The HTTP request does not describe a request of the operation.</exception>
     public async ValueTask<IMessage> BindAsync(HttpRequest http)

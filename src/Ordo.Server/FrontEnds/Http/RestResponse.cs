@@ -16,9 +16,9 @@ internal static class RestResponse
 
     public static void WriteJson(this HttpResponse response, IMessage message, string contentType = ApiJson.ContentType)
     {
-        var int64AsString = RequestBinder.WantsInt64AsString(response.HttpContext.Request);
+        var int64Form = RequestBinder.GetInt64Form(response.HttpContext.Request);
         response.ContentType = contentType;
-        response.ContentLength = ApiJsonWriter.Write(response.BodyWriter, message, int64AsString);
+        response.ContentLength = ApiJsonWriter.Write(response.BodyWriter, message, int64Form);
     }
 
     public static void WriteJson(this HttpResponse response, ReadOnlySpan<byte> json)

@@ -13,9 +13,10 @@ using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 namespace Ordo.Server.Json;
 
 /// <summary>Writes messages by the rules of <see cref="ApiJson"/>.</summary>
-/// <param name="int64AsString">Whether to quote 64-bit integers, which JavaScript and jq would round.</param>
-internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsString) : IDisposable
+internal sealed class ApiJsonWriter(IBufferWriter<byte> output, Int64Form int64Form) : IDisposable
 {
+    private const long MaxSafeInteger = (1L << 53) - 1;
+
     /// <summary>
     /// Long values are written in segments of this length. For a whole string, the JSON library rents one buffer for
     /// the worst case, so a message of 1 MB would hold 32 MiB until the client has read it.
@@ -34,18 +35,23 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
     public Utf8JsonWriter Json { get; } =
         new(output, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
 
+    /// <summary>
+    /// Returns whether a reader that uses doubles, such as JavaScript or jq, can tell an integer from its neighbors.
+    /// </summary>
+    public static bool IsSafeInteger(Int128 value) => Int128.Abs(value) <= MaxSafeInteger;
+
     /// <summary>Returns a message as one line.</summary>
-    public static string Format(IMessage message, bool int64AsString = false)
+    public static string Format(IMessage message)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        Write(buffer, message, int64AsString);
+        Write(buffer, message, Int64Form.Safe);
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
     /// <summary>Writes a message, and returns its size in bytes.</summary>
-    public static long Write(IBufferWriter<byte> output, IMessage message, bool int64AsString)
+    public static long Write(IBufferWriter<byte> output, IMessage message, Int64Form int64Form)
     {
-        using var writer = new ApiJsonWriter(output, int64AsString);
+        using var writer = new ApiJsonWriter(output, int64Form);
         writer.WriteValue(message);
         writer.Json.Flush();
         return writer.Json.BytesCommitted;
@@ -94,7 +100,8 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
             case string text:
                 WriteString(text);
                 break;
-            case long or ulong when int64AsString:
+            case long signed when IsQuoted(signed):
+            case ulong unsigned when IsQuoted(unsigned):
                 Json.WriteStringValue(Convert.ToString(value, CultureInfo.InvariantCulture));
                 break;
             case int or uint or long:
@@ -144,6 +151,9 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
 
         return bytes;
     }
+
+    private bool IsQuoted(Int128 value) =>
+        int64Form == Int64Form.AlwaysString || (int64Form == Int64Form.Safe && !IsSafeInteger(value));
 
     private void WriteObject(IMessage message)
     {
