@@ -29,7 +29,8 @@ public enum CommandStatus
     QuotaExceeded = 5,
 
     /// <summary>
-    /// The idempotency key belongs to a different request. The payload is <see cref="ReusedIdempotencyKey"/>.
+    /// The idempotency key belongs to a different request. The payload is <see cref="ReusedIdempotencyKey"/>. From
+    /// feature level 2, it is instead the key's <see cref="IssuedIds"/> if they are document numbers and none is void.
     /// </summary>
     IdempotencyKeyReused = 6,
 

@@ -292,7 +292,15 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
 
         await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31", "--key", "order-1");
         var replay = await cluster.RunOrdoAsync("next", sequence, "--date", "2026-12-30", "--key", "order-1");
-        Assert.Contains("used for another document", Assert.Single(replay.ErrorLines), StringComparison.Ordinal);
+        Assert.Equal(["L-2026-3"], replay.AssertSuccess());
+        Assert.Equal(earlier.ErrorLines, replay.ErrorLines);
+
+        var reused = await cluster.RunOrdoAsync("next", sequence, "--date", "2027-01-01", "--key", "order-1", "--json");
+        Assert.EndsWith(
+            ""","number":"L-2026-3","date":"2026-12-31"}""",
+            Assert.Single(reused.ErrorLines),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Asserts that the register contains exactly the issued invoices.</summary>

@@ -256,6 +256,20 @@ public abstract class FinalDocumentTests(IDatabaseFixture? database) : DatabaseT
     }
 
     [Fact]
+    public async Task Document_whose_date_has_changed_since_a_lost_response_gets_the_stored_number_and_date()
+    {
+        Faults.DropResponse();
+        var invoice = await App.SaveAsync(new Invoice());
+        await using var context = App.CreateContext();
+        await context.Invoices.ExecuteUpdateAsync(update => update.SetProperty(row => row.IssuedOn, NextYear));
+
+        await RecoverAsync();
+
+        var numbered = await context.Invoices.SingleAsync();
+        Assert.Equal(("2026-1", invoice.IssuedOn), (numbered.Number, numbered.IssuedOn));
+    }
+
+    [Fact]
     public async Task Document_whose_number_was_voided_is_rejected_until_it_requests_a_new_one()
     {
         Faults.DropResponse();

@@ -82,7 +82,8 @@ class AsyncOrdoClient(BaseClient):
             reference: Names the document in the register, such as the ID of an order. It has up to 100 characters.
 
         Raises:
-            OrdoRejectedError: For example with "sequence-not-found", "period-closed" or "number-voided".
+            OrdoRejectedError: For example with "sequence-not-found", "period-closed" or "number-voided". If the key
+                was used with another date, the code is "key-reused", and the error has the stored `number` and `date`.
         """
         numbers = await AsyncOrdoClient.next_numbers(
             self, sequence, date, 1, series=series, reference=reference, idempotency_key=idempotency_key, fence=fence

@@ -47,7 +47,7 @@ class Attempts:
         applies_to_all_attempts = was_sent and self._retry is Retry.IN_SESSION and failure.code in STORED_REJECTIONS
         if self._may_have_taken_effect and not applies_to_all_attempts:
             return _outcome_unknown(f"Its retry was rejected. {failure}")
-        return OrdoRejectedError(str(failure), failure.code)
+        return OrdoRejectedError(str(failure), failure.code, failure.problem.get("number"), failure.problem.get("date"))
 
     def to_timeout_error(self) -> OrdoError:
         reasons = [f"{address}: {failure}" for address, failure in self._latest.items()]

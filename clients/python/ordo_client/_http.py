@@ -27,11 +27,12 @@ class Request:
 class AttemptError(Exception):
     """A failed attempt. Its `kind` and `code` are those of the HTTP API, also if no member has responded."""
 
-    def __init__(self, kind: str, detail: str, code: str = "") -> None:
+    def __init__(self, kind: str, detail: str, code: str = "", problem: Json | None = None) -> None:
         super().__init__(detail)
         self.kind = kind
         self.code = code or kind
         self.is_from_member = code != ""
+        self.problem = problem or {}
 
 
 async def send(
@@ -84,7 +85,7 @@ def _parse(response: httpx.Response) -> Json:
     if isinstance(body, dict) and response.is_success:
         return body
     if isinstance(body, dict) and {"kind", "detail", "code"} <= body.keys():
-        raise AttemptError(body["kind"], body["detail"], body["code"])
+        raise AttemptError(body["kind"], body["detail"], body["code"], body)
     # A proxy can report an error after it has forwarded the request.
     raise AttemptError(
         "outcome-unknown", f"Unexpected response {response.status_code}: {response.text.strip()[:100]!r}"

@@ -3,7 +3,7 @@
 import base64
 import datetime
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 Json = dict[str, Any]
@@ -19,6 +19,8 @@ class DocumentNumber:
     """The counter within the period and series, such as 17."""
     date: datetime.date
     """The date for the document. In a chronological sequence, it can be later than the requested date."""
+    replayed: bool = field(default=False, compare=False)
+    """Whether an earlier request with the same idempotency key had received this number. Equality ignores it."""
 
     def __str__(self) -> str:
         return self.number
@@ -92,7 +94,9 @@ class TopicMessage:
 
 def to_document_numbers(response: Json) -> list[DocumentNumber]:
     date = datetime.date.fromisoformat(response["date"])
-    return [DocumentNumber(number, id, date) for id, number in enumerate(response["numbers"], response["first"])]
+    replayed = response.get("replayed", False)
+    numbers = enumerate(response["numbers"], response["first"])
+    return [DocumentNumber(number, id, date, replayed) for id, number in numbers]
 
 
 def to_register_entry(entry: Json) -> RegisterEntry:

@@ -170,6 +170,20 @@ class RetryTests(unittest.TestCase):
             for moved in [from_celery, copy.copy(error), pickle.loads(pickle.dumps(error))]:
                 self.assertEqual((type(error), error.code, str(error)), (type(moved), moved.code, str(moved)))
 
+    def test_key_with_another_date_is_rejected_with_the_stored_number_and_date(self) -> None:
+        name, monday, thursday = unique_name(), datetime.date(2027, 1, 4), datetime.date(2027, 1, 7)
+        call_api("PUT", f"sequences/{name}?format=R{{id}}&start={2**53 + 1}")
+        with OrdoClient(URL, timeout=TIMEOUT) as client:
+            first = client.next_number(name, monday, idempotency_key="order-1")
+            with self.assertRaises(OrdoRejectedError) as caught:
+                client.next_number(name, thursday, idempotency_key="order-1")
+            retry = client.next_number(name, monday, idempotency_key="order-1")
+
+        self.assertEqual((2**53 + 1, first, False, True), (first.id, retry, first.replayed, retry.replayed))
+        from_celery = OrdoRejectedError(*json.loads(json.dumps(caught.exception.args)))
+        for error in [caught.exception, from_celery, pickle.loads(pickle.dumps(caught.exception))]:
+            self.assertEqual(("key-reused", first.number, monday), (error.code, error.number, error.date))
+
     def test_rejection_after_a_lost_response_is_final_only_if_the_session_stored_it(self) -> None:
         for retry, code, expected in [
             (Retry.IN_SESSION, "period-closed", "period-closed"),

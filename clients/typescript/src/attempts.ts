@@ -37,7 +37,7 @@ export class Attempts {
     const appliesToAllAttempts = wasSent && this.retry === 'in-session' && storedRejections.has(failure.code);
     return this.mayHaveTakenEffect && !appliesToAllAttempts
       ? outcomeUnknown(`Its retry was rejected. ${failure.message}`)
-      : new OrdoRejectedError(failure.message, failure.code);
+      : Object.assign(new OrdoRejectedError(failure.message, failure.code), failure.storedDocument);
   }
 
   throwIfAborted(signal?: AbortSignal): void {

@@ -64,15 +64,17 @@ export class OrdoClient implements AsyncDisposable {
     check.name('sequence', sequence);
     check.idCount('count', count);
     check.options(options, idempotentWriteChecks);
-    const { first, last, step } = await this.#write<RangeResponse>(`sequences/${sequence}/next`, options, { count });
-    return { first: BigInt(first), last: BigInt(last), step: BigInt(step ?? 1) };
+    const response = await this.#write<RangeResponse>(`sequences/${sequence}/next`, options, { count });
+    const { first, last, step = 1, replayed = false } = response;
+    return { first: BigInt(first), last: BigInt(last), step: BigInt(step), replayed };
   }
 
   /**
    * Returns the next document number of a sequence that has a format.
    *
    * @param date The date of the document in the time zone of the business, such as `2026-12-31`. It selects the period.
-   * @throws `OrdoRejectedError`, for example with `sequence-not-found`, `period-closed` or `number-voided`.
+   * @throws `OrdoRejectedError`, for example with `sequence-not-found`, `period-closed` or `number-voided`. If the key
+   * was used with another date, the code is `key-reused`, and the error has the stored `number` and `date`.
    */
   async nextNumber(sequence: string, date: string, options: NumberOptions = {}): Promise<DocumentNumber> {
     const [issued] = await this.nextNumbers(sequence, date, 1, options);
@@ -93,7 +95,8 @@ export class OrdoClient implements AsyncDisposable {
     const fields = { date, count, series: options.series, reference: options.reference };
     const response = await this.#write<NumberResponse>(`sequences/${sequence}/next`, options, fields);
     const first = BigInt(response.first);
-    return response.numbers.map((number, index) => ({ number, id: first + BigInt(index), date: response.date }));
+    const shared = { date: response.date, replayed: response.replayed ?? false };
+    return response.numbers.map((number, index) => ({ number, id: first + BigInt(index), ...shared }));
   }
 
   /**

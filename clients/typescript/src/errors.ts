@@ -10,13 +10,18 @@ export abstract class OrdoError extends Error {
   }
 
   toJSON(): { name: string; code: string; message: string } {
-    return { name: this.name, code: this.code, message: this.message };
+    // The spread adds the fields that only some errors have, such as `number`.
+    return { ...this, name: this.name, code: this.code, message: this.message };
   }
 }
 
 /** The request had no effect, and fails again until the cause is fixed. */
 export class OrdoRejectedError extends OrdoError {
   override readonly name = 'OrdoRejectedError';
+  /** With `key-reused`, the first document number of the idempotency key. It is absent if a number of it is void. */
+  declare readonly number?: string;
+  /** The date of that number, such as `2026-12-31`. For the same document, repeat the request with this date. */
+  declare readonly date?: string;
 }
 
 /** The request had no effect. It is safe to retry. */

@@ -14,6 +14,7 @@ export interface RangeResponse {
   first: string;
   last: string;
   step?: string;
+  replayed?: boolean;
 }
 
 export interface NumberResponse extends RangeResponse {

@@ -34,6 +34,7 @@ export class AttemptError extends Error {
     readonly kind: string,
     detail: string,
     code?: string,
+    readonly storedDocument?: { number: string; date: string },
   ) {
     super(detail);
     this.code = code ?? kind;
@@ -155,7 +156,9 @@ function parse(status: number, text: string): object | AttemptError {
   const body = status === 204 ? {} : parseObject(text);
   if (body && status < 300) return body;
   if (body && 'kind' in body && 'detail' in body && 'code' in body) {
-    return new AttemptError(String(body.kind), String(body.detail), String(body.code));
+    const hasDocument = 'number' in body && 'date' in body;
+    const storedDocument = hasDocument ? { number: String(body.number), date: String(body.date) } : undefined;
+    return new AttemptError(String(body.kind), String(body.detail), String(body.code), storedDocument);
   }
   // A proxy can report an error after it has forwarded the request.
   return new AttemptError(

@@ -103,6 +103,8 @@ export interface IdRange {
   readonly first: bigint;
   readonly last: bigint;
   readonly step: bigint;
+  /** Whether an earlier request with the same idempotency key had received these IDs. */
+  readonly replayed: boolean;
 }
 
 /** A number from a sequence with a format. */
@@ -113,6 +115,8 @@ export interface DocumentNumber {
   readonly id: bigint;
   /** The date for the document. In a chronological sequence, it can be later than the requested date. */
   readonly date: string;
+  /** Whether an earlier request with the same idempotency key had received this number. */
+  readonly replayed: boolean;
 }
 
 /** One document number, or a range of skipped numbers. */

@@ -62,6 +62,28 @@ function createTokenFile(context: TestContext) {
   return { tokenFile, replaceToken };
 }
 
+test('a key with another date is rejected with the stored number and date', async () => {
+  const name = randomUUID();
+  await fetch(`${url}/v1/sequences/${name}?format=R{id}&start=9007199254740993`, { method: 'PUT' });
+  await using client = new OrdoClient(url, timeouts);
+  const options = { idempotencyKey: 'order-1' };
+  const first = await client.nextNumber(name, '2027-01-04', options);
+  assert.deepEqual(first, { number: 'R9007199254740993', id: 9007199254740993n, date: '2027-01-04', replayed: false });
+
+  const rejection = { code: 'key-reused', number: first.number, date: first.date };
+  await assert.rejects(client.nextNumber(name, '2027-01-07', options), rejection);
+  assert.deepEqual(await client.nextNumber(name, first.date, options), { ...first, replayed: true });
+});
+
+test('a range says whether it is replayed', async () => {
+  const name = randomUUID();
+  await using client = new OrdoClient(url, timeouts);
+  const first = await client.nextRange(name, 2, { idempotencyKey: 'a' });
+  const retry = await client.nextRange(name, 2, { idempotencyKey: 'a', mustExist: true });
+  assert.equal(first.replayed, false);
+  assert.deepEqual(retry, { ...first, replayed: true });
+});
+
 test('an error names the argument without reaching a member', async () => {
   const client: any = new OrdoClient('127.0.0.1:1');
   const calls: [string, () => unknown][] = [

@@ -32,6 +32,12 @@ internal sealed class RequestFailedException(OrdoErrorCode code, string message,
             ProtoMapper.CopyCursor(outOfRange, result.Problem);
         }
 
+        if (failure is OrdoRejectedException { Number: { } number, Date: { } date })
+        {
+            result.Problem.Number = number;
+            result.Problem.Date = JsonOutput.FormatDate(date);
+        }
+
         return result;
     }
 

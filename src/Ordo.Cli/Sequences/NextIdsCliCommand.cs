@@ -153,7 +153,7 @@ internal static class NextIdsCliCommand
             PrintNumbers(parsed, sequence.Name, numbers, hasKey);
             if (!parsed.WantsJson)
             {
-                ReportIfRedated(numbers[0], day, hasKey);
+                ReportIfRedated(numbers[0], day);
             }
         }
         else
@@ -189,17 +189,13 @@ internal static class NextIdsCliCommand
         bool hasKey
     ) => parsed.PrintResult(string.Join('\n', numbers), numbers.ToProto(name, hasKey));
 
-    private static void ReportIfRedated(DocumentNumber number, DateOnly requestedDate, bool hasKey)
+    private static void ReportIfRedated(DocumentNumber number, DateOnly requestedDate)
     {
         if (number.Date != requestedDate)
         {
-            var reuseHint =
-                number.Replayed && hasKey
-                    ? ". If this is not a retry, the key was already used for another document, so use a new key."
-                    : "";
             StandardError.WriteLine(
                 $"the document must be dated {JsonOutput.FormatDate(number.Date)}, because its "
-                    + $"number was recorded with that date{reuseHint}"
+                    + "number was recorded with that date"
             );
         }
     }

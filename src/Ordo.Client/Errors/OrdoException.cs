@@ -27,6 +27,17 @@ public sealed class OrdoRejectedException(OrdoErrorCode errorCode, string messag
 {
     /// <summary>Gets the reason for the rejection.</summary>
     public OrdoErrorCode ErrorCode { get; } = errorCode;
+
+    /// <summary>
+    /// Gets the first document number of the idempotency key after <see cref="OrdoErrorCode.KeyReused"/>. It is null
+    /// for any other error, for plain IDs and messages, and if a number of that key is void.
+    /// </summary>
+    public string? Number { get; init; }
+
+    /// <summary>
+    /// Gets the date of <see cref="Number"/>, or null. For the same document, repeat the request with this date.
+    /// </summary>
+    public DateOnly? Date { get; init; }
 }
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -41,6 +42,10 @@ internal static class ProblemClassifier
 
         return ErrorTable.Get(code).Kind == FailureKind.Rejected
             ? new OrdoRejectedException(code, problem.Detail)
+            {
+                Number = problem.HasNumber ? problem.Number : null,
+                Date = problem.HasDate ? DateOnly.ParseExact(problem.Date, "O", CultureInfo.InvariantCulture) : null,
+            }
             : null;
     }
 }

@@ -72,8 +72,8 @@ public partial interface ISequence
     /// The document date in the time zone of your business, from 2001 to 2099. It selects the period.
     /// </param>
     /// <param name="idempotencyKey">
-    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same result, even if
-    /// the retry has a different date.
+    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key and date returns the same
+    /// result. Another date is rejected, and <see cref="OrdoRejectedException.Date"/> then has the stored one.
     /// </param>
     /// <param name="reference">
     /// A text for the register, such as the ID of an order, or null. It has 1 to 100 characters on one line. A retry
@@ -95,8 +95,8 @@ public partial interface ISequence
     /// </param>
     /// <param name="count">The number of documents, from 1 to 1,000.</param>
     /// <param name="idempotencyKey">
-    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same result, even if
-    /// the retry has a different date.
+    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key and date returns the same
+    /// result. Another date is rejected, and <see cref="OrdoRejectedException.Date"/> then has the stored one.
     /// </param>
     /// <param name="reference">
     /// A text for the register, such as the ID of an order, or null. It has 1 to 100 characters on one line. A retry

@@ -31,7 +31,7 @@ public readonly record struct NewMessage
     /// </para>
     /// <para>
     /// The client adds <c>traceparent</c> and <c>tracestate</c> from <see cref="Activity.Current"/>, unless you set
-    /// them or they do not fit. A retry with an idempotency key must repeat all other headers.
+    /// them or they do not fit. A retry with an idempotency key must repeat all other headers except <c>baggage</c>.
     /// </para>
     /// </remarks>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }

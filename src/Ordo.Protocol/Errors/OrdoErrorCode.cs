@@ -88,10 +88,13 @@ public enum OrdoErrorCode
     ResponseQuotaExceeded = 14,
 
     /// <summary>
-    /// The idempotency key was used for a different request. For a document number, the message names the number that
-    /// has the key.
+    /// The idempotency key was used for a different request. For a document, the error has the stored number and date,
+    /// unless that number is void.
     /// </summary>
-    /// <remarks>Repeat the original request, or use a new key.</remarks>
+    /// <remarks>
+    /// For the same operation, repeat the original request, with the stored date. Only another operation needs a new
+    /// key.
+    /// </remarks>
     KeyReused = 15,
 
     /// <summary>The sequence does not exist.</summary>

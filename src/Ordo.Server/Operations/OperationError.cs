@@ -28,6 +28,9 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message)
     /// <summary>Where the reader can continue after <see cref="OrdoErrorCode.OffsetOutOfRange"/>.</summary>
     public ResumePoint? Resume { get; init; }
 
+    /// <summary>The document that has the key, after <see cref="OrdoErrorCode.KeyReused"/>.</summary>
+    public (string Number, string Date)? StoredDocument { get; init; }
+
     /// <summary>Whether this is the result that an earlier request with the same idempotency key received.</summary>
     public bool IsReplayed { get; init; }
 
@@ -51,6 +54,11 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message)
         if (IsReplayed)
         {
             problem.Replayed = true;
+        }
+
+        if (StoredDocument is { } document)
+        {
+            (problem.Number, problem.Date) = document;
         }
 
         if (Resume is null)

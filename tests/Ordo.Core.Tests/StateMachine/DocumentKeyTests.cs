@@ -7,15 +7,7 @@ public sealed class DocumentKeyTests
 
     private static readonly DateOnly March = new(2026, 3, 1);
 
-    private StateMachineDriver _driver = new();
-
-    public DocumentKeyTests()
-    {
-        var yearly = new PeriodRule(PeriodKind.Year);
-        _driver.Apply(new CreateRegisterCommand("invoices", "INV-{yyyy}-{id}", yearly));
-        _driver.Apply(new CreateRegisterCommand("dated", "D-{yyyy}-{id}", yearly, IsChronological: true));
-        _driver.Apply(new CreateRegisterCommand("receipts", "{series}-{yyyy}-{id}", yearly));
-    }
+    private StateMachineDriver _driver = CreateDriver(FeatureLevel.Second);
 
     [Fact]
     public void A_retry_gets_its_number_years_after_the_retention()
@@ -31,8 +23,63 @@ public sealed class DocumentKeyTests
     }
 
     [Fact]
-    public void Another_date_is_a_retry_only_during_the_retention()
+    public void Another_date_is_rejected_with_the_stored_number_and_date()
     {
+        _driver = CreateDriver(FeatureLevel.Initial);
+        var first = Issue("order-1", March);
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Second));
+
+        var rejection = CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, first.Ids);
+        Assert.Equal(rejection, Issue("order-1", March.AddDays(1)));
+        Assert.Equal(rejection, Issue("order-1", March.AddDays(-1)));
+        Assert.Equal(rejection, Issue("order-1", March.AddYears(1)));
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, Issue("order-1", March));
+        Assert.Equal(2, Issue("order-2", March).Ids.FirstId);
+    }
+
+    [Fact]
+    public void Another_date_finds_no_stored_result_behind_a_stale_fence()
+    {
+        var request = new IssueNumbersCommand("invoices", March, IdempotencyKey: "order-1");
+        _driver.Apply(request);
+        var fenced = request with { Fence = new CommandFence("lost", 1) };
+        var nextDay = fenced with { DocumentDate = March.AddDays(1) };
+
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(fenced).Status);
+        Assert.Equal(CommandStatus.StaleFencingToken, _driver.Apply(nextDay).Status);
+        Assert.False(_driver.State.TryFindStoredResult(sessionRequestId: null, nextDay, Principal.System, out _));
+    }
+
+    [Fact]
+    public void A_rejection_never_offers_a_void_number_even_if_a_session_has_stored_it()
+    {
+        var request = new IssueNumbersCommand("invoices", March, Count: 2, "order-1");
+        var ids = _driver.Apply(request).Ids;
+        var nextDay = request with { DocumentDate = March.AddDays(1), Count = 1 };
+        var group = new NextGroupCommand([nextDay, nextDay with { IdempotencyKey = "order-2" }]);
+        var session = _driver.OpenSession();
+        AssertPayloadInSession(ids);
+
+        _driver.Apply(new VoidNumberCommand("invoices", "INV-2026-2", "unused"));
+        _driver = _driver.Restart();
+
+        var withheld = new ReusedIdempotencyKey(ids.KeyRetentionEndsAtMs);
+        Assert.Equal(withheld.ToResult(), _driver.Apply(nextDay));
+        AssertPayloadInSession(withheld);
+
+        void AssertPayloadInSession(ResultPayload expected)
+        {
+            var alone = _driver.Apply(nextDay, new SessionRequestId(session, 1, 1));
+            var merged = _driver.Apply(group, new SessionRequestId(session, 2, 1)).GetPayload<GroupResults>();
+            Assert.Equal(expected, alone.Payload);
+            Assert.Equal(expected, merged.Results[0].Payload);
+        }
+    }
+
+    [Fact]
+    public void At_feature_level_1_another_date_is_a_retry_during_the_retention()
+    {
+        _driver = CreateDriver(FeatureLevel.Initial);
         var first = Issue("order-1", March);
         _driver.ClusterTimeMs += RetentionMs - 1;
         Assert.Equal(first.Ids, Issue("order-1", March.AddDays(1)).Ids);
@@ -45,12 +92,15 @@ public sealed class DocumentKeyTests
         Assert.Equal(reused, Issue("order-1", March.AddYears(1)).Payload);
     }
 
-    [Fact]
-    public void A_date_that_a_chronological_register_has_moved_forward_is_still_a_retry()
+    [Theory]
+    [InlineData(FeatureLevel.Initial, RetentionMs)]
+    [InlineData(FeatureLevel.Second, 0)]
+    public void A_date_that_a_chronological_register_has_moved_forward_is_still_a_retry(int level, long delayMs)
     {
+        _driver = CreateDriver(level);
         Issue("order-1", March, "dated");
         var moved = Issue("order-2", March.AddDays(-9), "dated");
-        _driver.ClusterTimeMs += RetentionMs;
+        _driver.ClusterTimeMs += delayMs;
 
         Assert.Equal(moved.Ids, Issue("order-2", March.AddDays(-9), "dated").Ids);
         Assert.Equal(CommandStatus.IdempotencyKeyReused, Issue("order-2", March.AddDays(1), "dated").Status);
@@ -62,7 +112,9 @@ public sealed class DocumentKeyTests
     {
         _driver.Apply(new IssueNumbersCommand("receipts", March, IdempotencyKey: "order-1", Series: "north"));
         var other = new IssueNumbersCommand("receipts", March, IdempotencyKey: "order-1", Series: "south");
-        Assert.Equal("north-2026-1", _driver.Apply(other).GetPayload<ReusedIdempotencyKey>().Number);
+        var result = _driver.Apply(other);
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, result.Status);
+        Assert.Equal("north-2026-1", result.Ids.Template!.Format(result.Ids.FirstId));
     }
 
     [Fact]
@@ -122,6 +174,16 @@ public sealed class DocumentKeyTests
         Assert.True(_driver.NextIds("tickets", key: "old").IsReplayed);
         Assert.Equal(usage, _driver.State.Quotas.GetUsage(QuotaResource.Keys));
         Assert.False(_driver.NextIds("tickets", key: "new").IsReplayed);
+    }
+
+    private static StateMachineDriver CreateDriver(int featureLevel)
+    {
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, featureLevel));
+        var yearly = new PeriodRule(PeriodKind.Year);
+        driver.Apply(new CreateRegisterCommand("invoices", "INV-{yyyy}-{id}", yearly));
+        driver.Apply(new CreateRegisterCommand("dated", "D-{yyyy}-{id}", yearly, IsChronological: true));
+        driver.Apply(new CreateRegisterCommand("receipts", "{series}-{yyyy}-{id}", yearly));
+        return driver;
     }
 
     private CommandResult Issue(string key, DateOnly date, string name = "invoices") =>

@@ -30,13 +30,11 @@ public sealed class IdempotencyKeyTests
     {
         var first = _driver.NextIds(count: 3, key: "k");
         var otherCount = _driver.NextIds(count: 4, key: "k");
-        var otherCreate = _driver.NextIds(count: 3, create: false, key: "k");
 
         Assert.Equal(
             (CommandStatus.IdempotencyKeyReused, first.Ids.KeyRetentionEndsAtMs),
             (otherCount.Status, otherCount.GetPayload<ReusedIdempotencyKey>().ExpiresAtMs)
         );
-        Assert.Equal(CommandStatus.IdempotencyKeyReused, otherCreate.Status);
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
 

@@ -30,7 +30,7 @@ public sealed class RegisterModelTests
     private enum Situation
     {
         ReplayAfterRetention,
-        OtherDateAfterRetention,
+        OtherDate,
         ReuseOfTrimmedKey,
         TrimOfOpenPeriod,
         TrimWithinRetention,
@@ -173,10 +173,19 @@ public sealed class RegisterModelTests
             var hasFittingDate = _isChronological
                 ? date <= first.Date && GetYear(date) == first.Year
                 : date == first.Date;
-            if (!hasSameFields || !(isInRetention || hasFittingDate))
+            if (!hasSameFields || !hasFittingDate)
             {
-                Assert.Equal(new ReusedIdempotencyKey(request.KeyRetentionEndsAtMs, first.Text).ToResult(), result);
-                Cover(Situation.OtherDateAfterRetention, hasSameFields);
+                Assert.Equal(CommandStatus.IdempotencyKeyReused, result.Status);
+                if (request.IsVoided)
+                {
+                    Assert.Equal(new ReusedIdempotencyKey(request.KeyRetentionEndsAtMs), result.Payload);
+                }
+                else
+                {
+                    AssertIssued(request, result.Ids);
+                }
+
+                Cover(Situation.OtherDate, hasSameFields);
                 return;
             }
 

@@ -83,7 +83,7 @@ public sealed class SeriesAndFormatTests
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, other, "unused"));
         Reload();
 
-        var retry = issue with { DocumentDate = Date.AddDays(1) };
+        var retry = issue with { Reference = "retry" };
         AssertStatus(CommandStatus.IdempotencyKeyReused, retry with { Series = "Z" });
         Assert.All([_driver.Apply(retry), _driver.Apply(issue, request)], result =>
             Assert.Equal((CommandStatus.Ok, original), (result.Status, result.Ids))

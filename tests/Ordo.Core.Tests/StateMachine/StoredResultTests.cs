@@ -10,6 +10,7 @@ public sealed class StoredResultTests
         var issue = new IssueNumbersCommand("r", new DateOnly(2026, 5, 1), IdempotencyKey: "k", Series: "A");
         driver.Apply(new CreateRegisterCommand("r", "{series}-{id}", new PeriodRule(PeriodKind.None), MaxLength: 10));
         driver.Apply(issue);
+        driver.Apply(issue with { IdempotencyKey = "unused" });
         Command[] commands =
         [
             new CreateSequenceCommand("a", StartId: 5, Step: 3),
@@ -23,7 +24,7 @@ public sealed class StoredResultTests
             {
                 Count = 2,
             },
-            new VoidNumberCommand("r", "A-1", "unused"),
+            new VoidNumberCommand("r", "A-2", "unused"),
             new TrimRegisterCommand("r", "all"),
         ];
         var results = ApplyAll(driver);

@@ -210,7 +210,7 @@ public sealed class TopicTests
                 sessionRequestId: null,
                 publish with
                 {
-                    CreateIfMissing = false,
+                    Messages = [publish.Messages[0]],
                 },
                 Principal.System,
                 out _

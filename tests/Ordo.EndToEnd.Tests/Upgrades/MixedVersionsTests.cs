@@ -109,9 +109,32 @@ public sealed class MixedVersionsTests
             };
             await using var client = new OrdoClient(options);
             await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"));
+            await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}");
         }
 
         await cluster.AssertEqualStatesAsync();
+    }
+
+    private static async Task UseKeysAsync(OrdoClient client, string name)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await client.GetSequence(name).NextAsync("key", token);
+        await RetryAsync(() => client.GetSequence(name, mustExist: true).NextAsync("key", token).AsTask());
+        await PublishAsync(mustExist: false);
+        await RetryAsync(() => PublishAsync(mustExist: true));
+
+        Task PublishAsync(bool mustExist) =>
+            client
+                .GetTopic(name, mustExist)
+                .PublishAsync("a", idempotencyKey: "key", cancellationToken: token)
+                .AsTask();
+    }
+
+    /// <summary>Sends a request that counts as a retry at only one of the feature levels.</summary>
+    private static async Task RetryAsync(Func<Task> request)
+    {
+        var error = await Record.ExceptionAsync(request);
+        Assert.True(error is null or OrdoRejectedException { ErrorCode: OrdoErrorCode.KeyReused }, $"{error}");
     }
 
     private static async Task UseRegisterAsync(ISequence receipts)
@@ -126,6 +149,7 @@ public sealed class MixedVersionsTests
         await receipts.CreateAsync(options, token);
         var issued = await receipts.NextNumberAsync(new DateOnly(2026, 12, 31), "order", cancellationToken: token);
         Assert.Equal("26/27-1", issued.Number);
+        await RetryAsync(() => receipts.NextNumberAsync(new DateOnly(2027, 1, 1), "order", null, token).AsTask());
         await receipts.VoidNumberAsync(issued.Number, "unused", token);
         await receipts.UpdateAsync(new SequenceUpdate { Format = "R{yyyy}-{id}" }, token);
     }

@@ -12,6 +12,33 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Key_with_another_date_is_rejected_with_its_number_unless_that_is_void(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var invoices = await CreateFormattedSequenceAsync(transport, "redated");
+        var first = await invoices.NextNumberAsync(LastDayOfYear, "order-1", cancellationToken: token);
+        await AssertRejectedAsync(first.Number, LastDayOfYear);
+
+        await invoices.VoidNumberAsync(first.Number, "unused", token);
+        await AssertRejectedAsync(number: null, date: null);
+
+        // The client merges most of these concurrent calls.
+        async Task AssertRejectedAsync(string? number, DateOnly? date)
+        {
+            var calls = Enumerable
+                .Range(1, 200)
+                .Select(days => invoices.NextNumberAsync(LastDayOfYear.AddDays(days), "order-1", null, token).AsTask());
+            foreach (var call in calls.ToList())
+            {
+                var error = await Assert.ThrowsAsync<OrdoRejectedException>(() => call);
+                Assert.Equal((OrdoErrorCode.KeyReused, number, date), (error.ErrorCode, error.Number, error.Date));
+                Assert.Equal(number is not null, error.Message.Contains(first.Number, StringComparison.Ordinal));
+            }
+        }
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Rejects_the_idempotency_key_of_a_voided_number(Transport transport)
     {
         var invoices = await CreateFormattedSequenceAsync(transport, "voids");
@@ -216,7 +243,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
                 fenced.NextNumberAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
             )
         );
-        var retry = await north.NextNumberAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
+        var retry = await north.NextNumberAsync(LastDayOfYear, "order", cancellationToken: token);
         Assert.Equal(("N-26Q4-1", "N"), (first.Number, first.Series));
         Assert.Equal((first, first.GetHashCode()), (retry, retry.GetHashCode()));
         Assert.Equal(

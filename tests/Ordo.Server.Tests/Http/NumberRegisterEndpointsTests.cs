@@ -53,6 +53,24 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     }
 
     [Fact]
+    public async Task Key_with_another_date_is_rejected_with_the_stored_number_and_date()
+    {
+        await CreateFormattedSequenceAsync("redated");
+        await PostNextNumberAsync("""{"date":"2026-12-28","idempotencyKey":"order-1"}""", "redated");
+
+        var response = await PostNextNumberAsync("""{"date":"2026-12-31","idempotencyKey":"order-1"}""", "redated");
+
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, "key-reused"), (response.Status, response.ErrorCode));
+        var problem = response.BodyJson;
+        Assert.Equal(("V-2026-1", "2026-12-28"), ((string?)problem["number"], (string?)problem["date"]));
+        Assert.EndsWith(
+            "repeat the original request with the date 2026-12-28. Only another document needs a new key.",
+            (string?)problem["detail"],
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Voided_number_is_listed_with_its_reason()
     {
         await CreateFormattedSequenceAsync("voided");

@@ -15,6 +15,7 @@ public sealed class DocumentKeyCheckerTests
 
     private readonly DocumentKeyChecker _checker = new(new SimulationCounters());
     private ulong _position;
+    private int _featureLevel = FeatureLevel.Second;
 
     public DocumentKeyCheckerTests()
     {
@@ -52,8 +53,27 @@ public sealed class DocumentKeyCheckerTests
     }
 
     [Fact]
-    public void Detects_a_replay_for_another_date_after_the_retention()
+    public void Detects_a_replay_for_another_date()
     {
+        var nextDay = Request with { DocumentDate = Date.AddDays(1) };
+        Apply(nextDay, CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, Replay.Payload));
+        AssertViolation(CheckerName, () => Apply(nextDay, Replay));
+    }
+
+    [Fact]
+    public void Detects_a_voided_number_in_a_rejection()
+    {
+        var nextDay = Request with { DocumentDate = Date.AddDays(1) };
+        var withNumber = CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, Replay.Payload);
+        Apply(new VoidNumberCommand("i", "2026-1", "typo"), CommandResult.Ok(new VoidedNumber(1, 0, Template)));
+        Apply(nextDay, new ReusedIdempotencyKey(RetentionMs).ToResult());
+        AssertViolation(CheckerName, () => Apply(nextDay, withNumber));
+    }
+
+    [Fact]
+    public void Detects_a_replay_for_another_date_after_the_retention_at_feature_level_1()
+    {
+        _featureLevel = FeatureLevel.Initial;
         var nextYear = Request with { DocumentDate = Date.AddDays(1) };
         Apply(nextYear, Replay, RetentionMs - 1);
         Apply(nextYear, new ReusedIdempotencyKey(RetentionMs, "2026-1").ToResult(), RetentionMs);
@@ -73,5 +93,5 @@ public sealed class DocumentKeyCheckerTests
     private void Trim(long timeMs) => Apply(new TrimRegisterCommand("i", "2026"), CommandResult.Ok(), timeMs);
 
     private void Apply(Command command, CommandResult result, long timeMs = 0) =>
-        _checker.OnCommandApplied(CreateCommandExecution(++_position, command, result: result), timeMs);
+        _checker.OnCommandApplied(CreateCommandExecution(++_position, command, result: result), timeMs, _featureLevel);
 }

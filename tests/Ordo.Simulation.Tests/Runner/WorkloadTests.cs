@@ -193,7 +193,7 @@ public sealed class WorkloadTests
                 foreach (var request in execution.SplitGroup().Prepend(execution))
                 {
                     uniquenessChecker.OnCommandApplied(request);
-                    keyChecker.OnCommandApplied(request, state.ClusterTimeMs);
+                    keyChecker.OnCommandApplied(request, state.ClusterTimeMs, state.ClusterFeatureLevel);
                 }
 
                 AuditChecker.OnCommandApplied(execution, auditBefore, AuditChecker.Observe(command, state));

@@ -15,7 +15,8 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
     private readonly Dictionary<string, ModelRegister> _registers = [];
 
     /// <param name="clusterTimeMs">The cluster time at which the command was executed.</param>
-    public void OnCommandApplied(CommandExecution execution, long clusterTimeMs)
+    /// <param name="featureLevel">The feature level at which the command was executed.</param>
+    public void OnCommandApplied(CommandExecution execution, long clusterTimeMs, int featureLevel)
     {
         var (command, result) = (execution.Envelope.Command, execution.Result);
         if (result.Replay == ReplaySource.Session)
@@ -36,7 +37,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
         if (command is IssueNumbersCommand { IdempotencyKey: not null } issue)
         {
-            CheckRequest(register, issue, execution, clusterTimeMs);
+            CheckRequest(register, issue, execution, clusterTimeMs, featureLevel);
         }
         else if (result.Status == CommandStatus.Ok)
         {
@@ -73,7 +74,13 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         }
     }
 
-    private void CheckRequest(ModelRegister register, IssueNumbersCommand issue, CommandExecution execution, long nowMs)
+    private void CheckRequest(
+        ModelRegister register,
+        IssueNumbersCommand issue,
+        CommandExecution execution,
+        long nowMs,
+        int featureLevel
+    )
     {
         var result = execution.Result;
         if (IsRejectedBeforeExecution(result))
@@ -85,7 +92,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         {
             if (!key.IsTrimmed)
             {
-                CheckRequestWithUsedKey(register, key, issue, execution, nowMs);
+                CheckRequestWithUsedKey(register, key, issue, execution, nowMs, featureLevel);
                 return;
             }
 
@@ -113,17 +120,25 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         ModelKey key,
         IssueNumbersCommand issue,
         CommandExecution execution,
-        long nowMs
+        long nowMs,
+        int featureLevel
     )
     {
         var number = key.Ids.Template!.Format(key.Ids.FirstId);
         var replayStatus = key.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok;
-        var expected = register.IsRetry(key, issue, nowMs)
+        var ignoresDate = featureLevel == FeatureLevel.Initial && nowMs < key.Ids.KeyRetentionEndsAtMs;
+        var rejection = (featureLevel, key.IsVoided) switch
+        {
+            (FeatureLevel.Initial, _) => new ReusedIdempotencyKey(key.Ids.KeyRetentionEndsAtMs, number).ToResult(),
+            (_, true) => new ReusedIdempotencyKey(key.Ids.KeyRetentionEndsAtMs).ToResult(),
+            (_, false) => CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, key.Ids),
+        };
+        var expected = register.IsRetry(key, issue, ignoresDate)
             ? CommandResult.FromStatus(replayStatus, key.Ids) with
             {
                 Replay = ReplaySource.IdempotencyKey,
             }
-            : new ReusedIdempotencyKey(key.Ids.KeyRetentionEndsAtMs, number).ToResult();
+            : rejection;
         if (execution.Result != expected)
         {
             throw CreateViolation(execution, $"its key belongs to {number}, so the result must be {expected}");
@@ -167,8 +182,8 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
         public Dictionary<string, ModelKey> Keys { get; } = [];
 
-        /// <summary>After the retention, only a request that could have produced the entry counts as a retry.</summary>
-        public bool IsRetry(ModelKey key, IssueNumbersCommand issue, long nowMs)
+        /// <summary>Only a request that could have produced the entry counts as a retry.</summary>
+        public bool IsRetry(ModelKey key, IssueNumbersCommand issue, bool ignoresDate)
         {
             var couldGetSameDate = settings.IsChronological
                 ? issue.DocumentDate <= key.Date && GetPeriodName(issue.DocumentDate) == GetPeriodName(key.Date)
@@ -176,7 +191,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             return issue.Count == key.Ids.LastId - key.Ids.FirstId + 1
                 && issue.Series == key.Series
                 && (issue.Reference is null || key.Reference is null || issue.Reference == key.Reference)
-                && (nowMs < key.Ids.KeyRetentionEndsAtMs || couldGetSameDate);
+                && (ignoresDate || couldGetSameDate);
         }
 
         public void MarkVoided(VoidedNumber voided)

@@ -272,7 +272,11 @@ internal sealed class InvariantCheckers
 
     private void CheckResult(CommandExecution execution)
     {
-        _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
+        _documentKeyChecker.OnCommandApplied(
+            execution,
+            _referenceState.ClusterTimeMs,
+            _referenceState.ClusterFeatureLevel
+        );
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {

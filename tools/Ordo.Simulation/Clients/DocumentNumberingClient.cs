@@ -141,7 +141,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
 
     /// <summary>
     /// Requests document numbers, and retries until a result arrives. A retry may have a later date than the first
-    /// attempt.
+    /// attempt. If that is rejected, the client repeats the request with the stored date.
     /// </summary>
     /// <param name="startPosition">
     /// The value of <c>LinearizabilityChecker.HighestAcknowledgedPosition</c> before the first attempt. Pass 0 when
@@ -158,6 +158,14 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                         IsStopping ? command : command with { DocumentDate = GetLocalDate() },
                         startPosition
                     )
+                );
+                return;
+            }
+
+            if (result is { Status: CommandStatus.IdempotencyKeyReused, Payload: IssuedIds { Template: { } stored } })
+            {
+                RetryLater(() =>
+                    IssueNumbersWithRetries(command with { DocumentDate = stored.DocumentDate }, startPosition)
                 );
                 return;
             }

@@ -36,18 +36,37 @@ internal static class SessionErrors
                 "The session used this request number for another request, possibly from a copy of this process. "
                     + "Send this request in a new session."
             ),
-            CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } key =>
-                new(
-                    OrdoErrorCode.KeyReused,
-                    $"This idempotency key belongs to {key.Number}, which was requested with another date, "
-                        + "series, count or reference. To retry that request, send it unchanged. For a new document, "
-                        + "use a key that is unique in the whole sequence."
-                ),
+            CommandStatus.IdempotencyKeyReused when result.Payload is IssuedIds { Template: { } template } ids =>
+                KeyOfDocument(template.Format(ids.FirstId), template.DocumentDateText),
+
+            // This result is from feature level 1. It does not say whether its number is void, so do not name it.
+            CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } => new(
+                OrdoErrorCode.KeyReused,
+                "This idempotency key was used with another date, series, count or reference. For the same "
+                    + "document, repeat the original request. Only another document needs a new key."
+            ),
+            CommandStatus.IdempotencyKeyReused when command is IssueNumbersCommand => new(
+                OrdoErrorCode.KeyReused,
+                "This idempotency key was used with another date, series, count or reference, and a number that it "
+                    + "received is void. The key cannot get another number, so a document that needs one needs a "
+                    + "new key."
+            ),
             CommandStatus.IdempotencyKeyReused => new(
                 OrdoErrorCode.KeyReused,
                 "This idempotency key was used for another request. To retry the earlier request, send it "
                     + "unchanged. For a new request, use a new key."
             ),
             _ => null,
+        };
+
+    private static OperationError KeyOfDocument(string number, string date) =>
+        new(
+            OrdoErrorCode.KeyReused,
+            $"This idempotency key belongs to {number}, dated {date}, but the request has another date, series, "
+                + $"count or reference. For the same document, repeat the original request with the date {date}. "
+                + "Only another document needs a new key."
+        )
+        {
+            StoredDocument = (number, date),
         };
 }

@@ -7,7 +7,9 @@ namespace Ordo.StateMachine;
 /// The cluster time at which the key's retention ends, in Unix milliseconds. The key of a document number stays in use
 /// beyond that time, until its register entry is trimmed.
 /// </param>
-/// <param name="Number">The first document number that the key received, or empty if it received none.</param>
+/// <param name="Number">
+/// At feature level 1, the first document number that the key received, even if it is void. Otherwise, it is empty.
+/// </param>
 public sealed record ReusedIdempotencyKey(long ExpiresAtMs, string Number = "") : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =

@@ -22,8 +22,8 @@ internal sealed partial class RegisterTable
     }
 
     /// <summary>
-    /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
-    /// keeps the client from putting a voided number on a document. In doubt, the result is withheld.
+    /// Revises the stored result of a retried request if one of its numbers has been voided. This keeps the client
+    /// from putting a voided number on a document. In doubt, the result is withheld.
     /// </summary>
     public override CommandResult ReviseStoredResult(Command command, in CommandResult result)
     {
@@ -33,7 +33,10 @@ internal sealed partial class RegisterTable
             return result with { Payload = new GroupResults([.. revised]) };
         }
 
-        if (result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids })
+        if (
+            result.Status is not (CommandStatus.Ok or CommandStatus.IdempotencyKeyReused)
+            || result.Payload is not IssuedIds { Template: { } template } ids
+        )
         {
             return result;
         }
@@ -48,8 +51,20 @@ internal sealed partial class RegisterTable
             return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
         }
 
-        var hasVoid = register.ReadVoids(period, ids.FirstId, ids.LastId).Any();
-        return hasVoid ? result with { Status = CommandStatus.NumberVoided } : result;
+        if (!register.ReadVoids(period, ids.FirstId, ids.LastId).Any())
+        {
+            return result;
+        }
+
+        return result.Status == CommandStatus.Ok
+            ? result with
+            {
+                Status = CommandStatus.NumberVoided,
+            }
+            : result with
+            {
+                Payload = new ReusedIdempotencyKey(ids.KeyRetentionEndsAtMs),
+            };
     }
 
     /// <inheritdoc cref="INumbering.TryGetIdempotencyKeyInfo"/>
@@ -85,17 +100,26 @@ internal sealed partial class RegisterTable
             return CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
         }
 
-        var number = register.GetNumberTemplate(stored).Format(stored.Id);
-        return new ReusedIdempotencyKey(stored.Entry.KeyRetentionEndsAtMs, number).ToResult();
+        if (!services.HasFeatureLevel(FeatureLevel.Second))
+        {
+            var number = register.GetNumberTemplate(stored).Format(stored.Id);
+            return new ReusedIdempotencyKey(stored.Entry.KeyRetentionEndsAtMs, number).ToResult();
+        }
+
+        // The caller may put the number of this rejection on its document, so a void number is withheld.
+        var earlier = CreateStoredResult(register, stored);
+        return earlier.Status == CommandStatus.Ok
+            ? CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, earlier.Payload)
+            : new ReusedIdempotencyKey(stored.Entry.KeyRetentionEndsAtMs).ToResult();
     }
 
     /// <summary>Returns whether a request repeats the one that first used its key.</summary>
     /// <remarks>
-    /// Another series or reference suggests another document, such as order 1 of another branch. During the key
-    /// retention, the date may differ, as in a retry after midnight. After it, a date that could not have produced the
-    /// entry also suggests another document, such as order 1 of the next year.
+    /// Another series or reference suggests another document, such as order 1 of another branch. So does a date that
+    /// could not have produced the entry, such as that of the next day's order 1. At feature level 1, the date counts
+    /// only after the key retention.
     /// </remarks>
-    private static bool IsRetry(Register register, in RegisterNumber stored, IssueNumbersCommand request, long timeMs)
+    private bool IsRetry(Register register, in RegisterNumber stored, IssueNumbersCommand request, long timeMs)
     {
         var (period, _, entry) = stored;
         var (_, date, count, _, series, reference) = request;
@@ -103,10 +127,11 @@ internal sealed partial class RegisterTable
             register.Row.EnforcesDateOrder
             && date < entry.DocumentDate
             && register.GetPeriodKey(date, series) == period.Key;
+        var ignoresDate = !services.HasFeatureLevel(FeatureLevel.Second) && timeMs < entry.KeyRetentionEndsAtMs;
         return entry.Count == count
             && period.Series == series
             && (reference is null || entry.Reference.Length == 0 || entry.Reference == reference)
-            && (timeMs < entry.KeyRetentionEndsAtMs || date == entry.DocumentDate || mayHaveBeenMovedForward);
+            && (ignoresDate || date == entry.DocumentDate || mayHaveBeenMovedForward);
     }
 
     /// <summary>

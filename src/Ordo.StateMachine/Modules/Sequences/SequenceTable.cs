@@ -72,7 +72,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
             return null;
         }
 
-        return stored.Fingerprint == RequestFingerprint.Of(request.Count, request.CreateIfMissing)
+        return IsRetry(stored, request.Count, request.CreateIfMissing)
             ? CreateStoredResult(sequence.Row.Step, stored) with
             {
                 Replay = ReplaySource.IdempotencyKey,
@@ -298,7 +298,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
         if (
             command is not NextIdsCommand { IdempotencyKey: { } key } next
             || !TryFindIdempotencyRecord(next.Name, key, clusterTimeMs, out var sequence, out var record)
-            || record.Fingerprint != RequestFingerprint.Of(next.Count, next.CreateIfMissing)
+            || !IsRetry(record, next.Count, next.CreateIfMissing)
         )
         {
             return null;
@@ -396,6 +396,13 @@ internal sealed partial class SequenceTable(ModuleServices services)
     }
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
+
+    /// <summary>Returns whether a request repeats the one that first used its key.</summary>
+    /// <remarks>Whether a missing sequence is created says nothing about the IDs that are requested.</remarks>
+    private bool IsRetry(IdempotencyRecord stored, int count, bool createIfMissing) =>
+        services.HasFeatureLevel(FeatureLevel.Second)
+            ? RequestFingerprint.GetIdCount(stored.Fingerprint) == count
+            : stored.Fingerprint == RequestFingerprint.Of(count, createIfMissing);
 
     private static CommandResult CreateStoredResult(long step, IdempotencyRecord key) =>
         CreateSuccessResult(step, key.First, RequestFingerprint.GetIdCount(key.Fingerprint), key.ExpiresAtMs);

@@ -103,15 +103,20 @@ public static class MessageHeaders
 
     /// <summary>
     /// Adds headers to the fingerprint of a request. The W3C trace context is left out, because a retry with the same
-    /// idempotency key usually belongs to another trace.
+    /// idempotency key usually belongs to another trace. The same is true of the W3C baggage, which tracing libraries
+    /// add together with that context.
     /// </summary>
-    internal static ulong AddToFingerprint(ReadOnlySpan<byte> encoded, ulong fingerprint)
+    internal static ulong AddToFingerprint(ReadOnlySpan<byte> encoded, ulong fingerprint, bool includesBaggage)
     {
         for (var reader = new ByteReader(encoded); reader.RemainingBytes > 0; )
         {
             var name = reader.ReadLengthPrefixedBytes();
             var value = reader.ReadLengthPrefixedBytes();
-            if (!name.SequenceEqual("traceparent"u8) && !name.SequenceEqual("tracestate"u8))
+            var belongsToTrace =
+                name.SequenceEqual("traceparent"u8)
+                || name.SequenceEqual("tracestate"u8)
+                || (!includesBaggage && name.SequenceEqual("baggage"u8));
+            if (!belongsToTrace)
             {
                 fingerprint = Hash64.Compute(value, Hash64.Compute(name, fingerprint));
             }

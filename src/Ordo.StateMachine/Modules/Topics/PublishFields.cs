@@ -64,15 +64,38 @@ internal readonly ref struct PublishFields
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 
-    /// <summary>Hashes the fields that a retry with the same idempotency key must repeat.</summary>
-    public ulong ComputeFingerprint()
+    /// <summary>Returns the fingerprint that is stored with the idempotency key.</summary>
+    public ulong ComputeFingerprint(ModuleServices services) =>
+        Hash(CreateIfMissing, includesBaggage: !services.HasFeatureLevel(FeatureLevel.Second));
+
+    /// <summary>Returns whether this request repeats the one that first used its key.</summary>
+    /// <remarks>
+    /// From feature level 2, a retry may differ in <see cref="CreateIfMissing"/> and in the header <c>baggage</c>. A
+    /// stored hash contains the former, and also the latter if it is from level 1, so each variant is tried.
+    /// </remarks>
+    public bool IsRetry(IdempotencyRecord stored, ModuleServices services)
     {
-        var fingerprint = ((ulong)MessageCount << 1) | (CreateIfMissing ? 1UL : 0);
+        if (stored.Fingerprint == ComputeFingerprint(services))
+        {
+            return true;
+        }
+
+        return services.HasFeatureLevel(FeatureLevel.Second)
+            && (
+                stored.Fingerprint == Hash(!CreateIfMissing, includesBaggage: false)
+                || stored.Fingerprint == Hash(CreateIfMissing, includesBaggage: true)
+                || stored.Fingerprint == Hash(!CreateIfMissing, includesBaggage: true)
+            );
+    }
+
+    private ulong Hash(bool createIfMissing, bool includesBaggage)
+    {
+        var fingerprint = ((ulong)MessageCount << 1) | (createIfMissing ? 1UL : 0);
         for (var reader = new ByteReader(Payload); reader.RemainingBytes > 0; )
         {
             var message = MessageFields.Read(ref reader);
             fingerprint = Hash64.Compute(message.ContentType, fingerprint);
-            fingerprint = MessageHeaders.AddToFingerprint(message.Headers, fingerprint);
+            fingerprint = MessageHeaders.AddToFingerprint(message.Headers, fingerprint, includesBaggage);
             fingerprint = Hash64.Compute(message.Data, fingerprint);
         }
 

@@ -92,7 +92,7 @@ internal sealed partial class TopicTable
             command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.TopicName, out var topic)
             || _idempotencyKeys.Find(topic.KeyScope, KeyDigest.Of(key), clusterTimeMs) is not { } keyRecord
-            || keyRecord.Fingerprint != PublishFields.Of(publish).ComputeFingerprint()
+            || !PublishFields.Of(publish).IsRetry(keyRecord, services)
         )
         {
             return null;

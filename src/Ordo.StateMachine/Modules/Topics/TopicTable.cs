@@ -139,12 +139,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// </summary>
     private CommandResult Publish(ReadOnlySpan<byte> name, in PublishFields request, CommandContext context)
     {
-        var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : request.ComputeFingerprint();
         var topic = _topics.Find(name);
         var key = request.IdempotencyKeyDigest;
         if (topic is not null && _idempotencyKeys.Find(topic.KeyScope, key, context.ClusterTimeMs) is { } keyRecord)
         {
-            return keyRecord.Fingerprint == fingerprint
+            return request.IsRetry(keyRecord, services)
                 ? CreateStoredResult(keyRecord, request.MessageCount) with
                 {
                     Replay = ReplaySource.IdempotencyKey,
@@ -175,6 +174,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         topic ??= AddNewTopic(new CreateTopicCommand(Encoding.ASCII.GetString(name), Retention: default), context);
         Append(topic, request, context);
 
+        var fingerprint = key is null ? 0 : request.ComputeFingerprint(services);
         var keyRetentionEndsAtMs = key is null
             ? 0
             : _idempotencyKeys.Add(topic.KeyScope, [key.Value], fingerprint, first, topic.Row.KeyRetentionMs, context);
