@@ -25,6 +25,8 @@ def record_answers(probes: list[Request], audit_record_count: int, is_restored: 
             omitted |= FIELDS_OF_RESTORES | ({"id"} if request.path.startswith("topics") else set())
         if request.path.startswith("audit"):
             omitted.add("nextAfter")
+        elif "nextAfter" in response:
+            raise RuntimeError(f"The member has ended the list {request.path} early. Try again on an idle machine.")
         if request.path == "cluster/quotas":
             # The audit records that a member adds count against the other owners.
             response["users"] = [user if user["name"] in PREFIXES else {} for user in response["users"]]

@@ -32,13 +32,32 @@ public sealed class StoredAnswersTests
         List<string> brokenFacts = [];
         foreach (var (index, answer) in answers.Index())
         {
-            var actual = await AskAsync(member, answer);
+            var listsConsumers = answer.Path.EndsWith("/consumers", StringComparison.Ordinal);
+            var actual = await (listsConsumers ? ListConsumersAsync(member, answer) : AskAsync(member, answer));
             var differences = FindDifferences("", answer.Expected, actual);
             brokenFacts.AddRange(differences.Select(fact => $"#{index} {answer.Method} {answer.Path} {fact}"));
         }
 
         Assert.NotEmpty(answers);
         Baselines.AssertBreaksAreListed(archive, entry, brokenFacts);
+    }
+
+    /// <summary>Joins the pages, because a busy member ends a page of consumers early.</summary>
+    private static async Task<JsonNode> ListConsumersAsync(MemberHttpClient member, StoredAnswer answer)
+    {
+        var path = $"{answer.Path}?limit=2";
+        var first = await AskAsync(member, answer with { Path = path });
+        var page = first["response"]!;
+        while (page["nextAfter"] is { } after)
+        {
+            page = (await AskAsync(member, answer with { Path = $"{path}&after={after}" }))["response"]!;
+            foreach (var consumer in page["consumers"]!.AsArray())
+            {
+                first["response"]!["consumers"]!.AsArray().Add(consumer!.DeepClone());
+            }
+        }
+
+        return first;
     }
 
     private static async Task<JsonNode> AskAsync(MemberHttpClient member, StoredAnswer answer)
