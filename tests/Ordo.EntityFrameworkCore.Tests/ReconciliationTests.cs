@@ -46,6 +46,41 @@ public abstract class ReconciliationTests(IDatabaseFixture? database) : Database
     }
 
     [Fact]
+    public async Task Tenant_that_has_lost_all_rows_is_found_without_its_name()
+    {
+        await Member.Client.GetSequence("lost").CreateAsync(Yearly);
+        await Member.Client.GetSequence("till").CreateAsync(Yearly);
+        await Member.Client.GetSequence("till").NextNumberAsync(NextYear, "order-1");
+        await App.SaveAsync(new Invoice());
+        await App.SaveAsync(new Invoice { Tenant = "lost" });
+        await using var context = App.CreateContext();
+        await context.Invoices.Where(invoice => invoice.Tenant == "lost").ExecuteDeleteAsync();
+
+        var found = Assert.Single(await context.ReconcileNumbersAsync());
+
+        Assert.Equal(
+            ("lost", "2026-1", DiscrepancyKind.SequenceNotInDatabase),
+            (found.Sequence, found.Number, found.Kind)
+        );
+        Assert.Equal([("2026-1", DiscrepancyKind.MissingInDatabase)], await ReconcileAsync(App, ["lost"]));
+        await Member.Client.GetSequence("lost").VoidNumberAsync("2026-1", "Lost.");
+        Assert.Empty(await context.ReconcileNumbersAsync());
+    }
+
+    [Fact]
+    public async Task Fixed_sequence_is_compared_without_any_row_and_no_other_is_reported()
+    {
+        await Member.Client.GetSequence("other").CreateAsync(Yearly);
+        await Member.Client.GetSequence("other").NextNumberAsync(NextYear, $"{Guid.NewGuid()}");
+        var application = CreateApplication(numbering => numbering.For<Invoice>().UseSequence("invoices"));
+        await application.SaveAsync(new Invoice());
+        await using var context = application.CreateContext();
+        await context.Invoices.ExecuteDeleteAsync();
+
+        Assert.Equal([("2026-1", DiscrepancyKind.MissingInDatabase)], await ReconcileAsync(application));
+    }
+
+    [Fact]
     public async Task Cluster_that_is_behind_the_database_is_reported()
     {
         await App.SaveAsync(new Invoice());

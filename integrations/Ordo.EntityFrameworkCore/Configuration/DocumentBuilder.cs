@@ -24,7 +24,9 @@ public sealed class DocumentBuilder<TContext, TEntity>
     public DocumentBuilder<TContext, TEntity> UseSequence(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return UseSequence(_ => name);
+        UseSequence(_ => name);
+        _rule.FixedSequence = name;
+        return this;
     }
 
     /// <summary>Chooses the sequence for each entity, for example by its tenant.</summary>
@@ -38,6 +40,7 @@ public sealed class DocumentBuilder<TContext, TEntity>
         ArgumentNullException.ThrowIfNull(getName);
         _rule.GetSequence = (entity, _) => getName((TEntity)entity);
         _rule.SequenceUsesContext = false;
+        _rule.FixedSequence = null;
         return this;
     }
 
@@ -48,6 +51,7 @@ public sealed class DocumentBuilder<TContext, TEntity>
         ArgumentNullException.ThrowIfNull(getName);
         _rule.GetSequence = (entity, context) => getName((TEntity)entity, (TContext)context);
         _rule.SequenceUsesContext = true;
+        _rule.FixedSequence = null;
         return this;
     }
 

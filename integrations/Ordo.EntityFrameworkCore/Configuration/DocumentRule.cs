@@ -14,6 +14,9 @@ internal sealed class DocumentRule
     /// </summary>
     public bool SequenceUsesContext { get; set; }
 
+    /// <summary>The name that <see cref="GetSequence"/> always returns, or null if the application computes it.</summary>
+    public string? FixedSequence { get; set; }
+
     public Func<object, DbContext, SequenceOptions>? GetOptions { get; set; }
 
     public Func<object, bool>? IsFinal { get; set; }

@@ -34,8 +34,9 @@ internal sealed class NumberingSettings(Type contextType)
     public bool HasSharedTables => UsesTenants && ListTenants is null;
 
     /// <summary>Whether callbacks get a context without a tenant, and the application has not agreed to that.</summary>
-    public bool HasCallbacksWithoutTenant =>
-        !UsesTenants && !AllowsCallbacksWithoutTenant && Rules.Values.Any(rule => rule.HasCallbacks);
+    public bool HasCallbacksWithoutTenant => !UsesTenants && !AllowsCallbacksWithoutTenant && HasCallbacks;
+
+    public bool HasCallbacks => Rules.Values.Any(rule => rule.HasCallbacks);
 
     /// <summary>Returns the tenant whose new context sees the same tables as this one, or null if any does.</summary>
     public string? GetTenantOfTables(DbContext context) =>

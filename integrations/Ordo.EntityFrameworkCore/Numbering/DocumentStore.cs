@@ -56,7 +56,9 @@ internal sealed class DocumentStore : IAsyncDisposable
 
     public IServiceProvider Services => _scope.ServiceProvider;
 
-    private RoundQueries Queries => RoundQueries.For(Context.Model);
+    private RoundQueries Queries => RoundQueries.For(Context.Model, IgnoresAutoIncludes);
+
+    private bool IgnoresAutoIncludes => AutoIncludes.NeedSeparateQueries(Context.Model, _settings);
 
     /// <summary>Makes this store's tenant the current one again, after a <c>yield</c> or another store.</summary>
     public void RestoreTenant()
@@ -108,7 +110,7 @@ internal sealed class DocumentStore : IAsyncDisposable
         }
 
         return await QueryAsync(type =>
-                type.QueryEntities(Context)
+                (IgnoresAutoIncludes ? type.QueryEntities(Context).IgnoreAutoIncludes() : type.QueryEntities(Context))
                     .Where(entity => EF.Property<Guid?>(entity, Columns.Key) != null)
                     .Where(entity => keys.Contains(EF.Property<Guid?>(entity, Columns.Key)!.Value))
             )
@@ -150,14 +152,27 @@ internal sealed class DocumentStore : IAsyncDisposable
         return (documents, timestamp);
     }
 
+    /// <summary>Completes a document of this store's tenant, so that callbacks see what the application sees.</summary>
+    public Task LoadAutoIncludesAsync(DocumentEntry document, CancellationToken cancellationToken) =>
+        IgnoresAutoIncludes ? AutoIncludes.LoadAsync(document.Entry, cancellationToken) : Task.CompletedTask;
+
     /// <summary>Returns the document of a series whose number was stored last, in any period.</summary>
-    public ValueTask<DocumentEntry?> FindLastAsync(
+    public async Task<DocumentEntry?> FindLastAsync(
         string sequence,
         string? series,
         CancellationToken cancellationToken
-    ) =>
-        ReadAsync(type => Queries.Documents[type].Last(Context, sequence, series))
-            .MaxByAsync(document => document.Original.Timestamp, cancellationToken: cancellationToken);
+    )
+    {
+        var last = await ReadAsync(type => Queries.Documents[type].Last(Context, sequence, series))
+            .MaxByAsync(document => document.Original.Timestamp, cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
+        if (last is not null)
+        {
+            await LoadAutoIncludesAsync(last, cancellationToken).ConfigureAwait(false);
+        }
+
+        return last;
+    }
 
     /// <summary>Returns the record with a counter's highest ID. If all are imported, returns the latest.</summary>
     public ValueTask<NumberingRecord?> FindHighestAsync(

@@ -38,6 +38,11 @@ internal sealed partial class NumberingRound(
     public async Task RunAsync(List<DocumentEntry> documents)
     {
         store.ThrowIfContextHasOtherTenant();
+        foreach (var document in documents)
+        {
+            await store.LoadAutoIncludesAsync(document, cancellationToken).ConfigureAwait(false);
+        }
+
         var register = await numberer.Sequences.PrepareAsync(store, documents, cancellationToken).ConfigureAwait(false);
         if (batch.Keys is null)
         {

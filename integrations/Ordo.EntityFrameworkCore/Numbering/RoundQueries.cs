@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using System.Reflection;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -9,9 +10,12 @@ namespace Ordo.EntityFrameworkCore;
 /// With many sequences, most rounds have a single document. Building these queries for each round would then be
 /// costly. They track their results, and ignore the application's query filters.
 /// </remarks>
-internal sealed class RoundQueries(IModel model)
+/// <param name="model">The model of the application's context.</param>
+/// <param name="ignoresAutoIncludes">See <see cref="AutoIncludes.NeedSeparateQueries"/>.</param>
+internal sealed class RoundQueries(IModel model, bool ignoresAutoIncludes)
 {
     private const string CacheAnnotation = "Ordo:RoundQueries";
+    private const string CacheAnnotationWithoutAutoIncludes = "Ordo:RoundQueriesWithoutAutoIncludes";
 
     public Func<DbContext, string, IAsyncEnumerable<NumberingBatch>> Batch { get; } =
         EF.CompileAsyncQuery(
@@ -20,54 +24,74 @@ internal sealed class RoundQueries(IModel model)
         );
 
     public Dictionary<DocumentType, DocumentQueries> Documents { get; } =
-        DocumentType.GetAll(model).ToDictionary(type => type, Compile);
+        DocumentType.GetAll(model).ToDictionary(type => type, type => Compile(type, ignoresAutoIncludes));
 
-    public static RoundQueries For(IModel model) =>
-        model.GetOrAddRuntimeAnnotationValue(CacheAnnotation, static model => new RoundQueries(model!), model);
+    public static RoundQueries For(IModel model, bool ignoresAutoIncludes) =>
+        model.GetOrAddRuntimeAnnotationValue(
+            ignoresAutoIncludes ? CacheAnnotationWithoutAutoIncludes : CacheAnnotation,
+            static key => new RoundQueries(key.model, key.ignoresAutoIncludes),
+            (model, ignoresAutoIncludes)
+        );
 
-    private static DocumentQueries Compile(DocumentType type) =>
+    private static DocumentQueries Compile(DocumentType type, bool ignoresAutoIncludes) =>
         typeof(RoundQueries)
             .GetMethod(nameof(CompileFor), BindingFlags.NonPublic | BindingFlags.Static)!
             .MakeGenericMethod(type.ClrType)
-            .CreateDelegate<Func<string, string?, DocumentQueries>>()
-            .Invoke(type.DateProperty, type.SeriesProperty);
+            .CreateDelegate<Func<string, string?, bool, DocumentQueries>>()
+            .Invoke(type.DateProperty, type.SeriesProperty, ignoresAutoIncludes);
 
-    private static DocumentQueries CompileFor<TEntity>(string dateProperty, string? seriesProperty)
+    private static DocumentQueries CompileFor<TEntity>(
+        string dateProperty,
+        string? seriesProperty,
+        bool ignoresAutoIncludes
+    )
         where TEntity : class
     {
-        var pending = EF.CompileAsyncQuery(
-            (DbContext context, string sequence) =>
-                context
-                    .Set<TEntity>()
-                    .IgnoreQueryFilters()
-                    .AsTracking()
-                    .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Pending)
-                    .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
-                    .OrderBy(row => EF.Property<DateOnly?>(row, dateProperty))
-                    .ThenBy(row => EF.Property<long>(row, Columns.Timestamp))
-                    .Take(DocumentStore.BatchSize)
-                    .Select(row => new PendingRow(
-                        row,
-                        context
-                            .Set<NumberingBatch>()
-                            .Where(batch => batch.Sequence == sequence && batch.Keys == null)
-                            .Select(batch => (long?)batch.Timestamp)
-                            .FirstOrDefault()
-                    ))
+        Expression<Func<DbContext, string, IQueryable<PendingRow>>> pending = (context, sequence) =>
+            context
+                .Set<TEntity>()
+                .IgnoreQueryFilters()
+                .AsTracking()
+                .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Pending)
+                .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
+                .OrderBy(row => EF.Property<DateOnly?>(row, dateProperty))
+                .ThenBy(row => EF.Property<long>(row, Columns.Timestamp))
+                .Take(DocumentStore.BatchSize)
+                .Select(row => new PendingRow(
+                    row,
+                    context
+                        .Set<NumberingBatch>()
+                        .Where(batch => batch.Sequence == sequence && batch.Keys == null)
+                        .Select(batch => (long?)batch.Timestamp)
+                        .FirstOrDefault()
+                ));
+        Expression<Func<DbContext, string, string?, IQueryable<TEntity>>> last = (context, sequence, series) =>
+            context
+                .Set<TEntity>()
+                .IgnoreQueryFilters()
+                .AsTracking()
+                .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Numbered)
+                .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
+                .Where(row => seriesProperty == null || EF.Property<string?>(row, seriesProperty) == series)
+                .OrderByDescending(row => EF.Property<long>(row, Columns.Timestamp))
+                .Take(1);
+        if (ignoresAutoIncludes)
+        {
+            (pending, last) = (IgnoreAutoIncludes(pending), IgnoreAutoIncludes(last));
+        }
+
+        return new DocumentQueries(EF.CompileAsyncQuery(pending), EF.CompileAsyncQuery(last));
+    }
+
+    private static Expression<TQuery> IgnoreAutoIncludes<TQuery>(Expression<TQuery> query)
+    {
+        var body = Expression.Call(
+            typeof(EntityFrameworkQueryableExtensions),
+            nameof(EntityFrameworkQueryableExtensions.IgnoreAutoIncludes),
+            query.Body.Type.GenericTypeArguments,
+            query.Body
         );
-        var last = EF.CompileAsyncQuery(
-            (DbContext context, string sequence, string? series) =>
-                context
-                    .Set<TEntity>()
-                    .IgnoreQueryFilters()
-                    .AsTracking()
-                    .Where(row => EF.Property<NumberState>(row, Columns.State) == NumberState.Numbered)
-                    .Where(row => EF.Property<string?>(row, Columns.Sequence) == sequence)
-                    .Where(row => seriesProperty == null || EF.Property<string?>(row, seriesProperty) == series)
-                    .OrderByDescending(row => EF.Property<long>(row, Columns.Timestamp))
-                    .Take(1)
-        );
-        return new DocumentQueries(pending, last);
+        return query.Update(body, query.Parameters);
     }
 
     /// <param name="Pending">Returns the first batch of a sequence's pending documents.</param>

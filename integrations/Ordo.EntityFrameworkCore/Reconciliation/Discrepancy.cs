@@ -57,4 +57,11 @@ public enum DiscrepancyKind
     /// and save.
     /// </summary>
     NeverSubmitted = 6,
+
+    /// <summary>
+    /// Ordo has numbered documents from a sequence of which the database has none. Either the database has lost a
+    /// whole tenant, or the sequence belongs to another application. <see cref="Discrepancy.Number"/> is one of its
+    /// newest numbers. If the sequence is yours, reconcile again with its name to list the lost numbers.
+    /// </summary>
+    SequenceNotInDatabase = 7,
 }

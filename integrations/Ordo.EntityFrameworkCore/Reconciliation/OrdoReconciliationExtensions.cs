@@ -14,8 +14,8 @@ public static class OrdoReconciliationExtensions
     /// </remarks>
     /// <param name="context">A context outside a transaction.</param>
     /// <param name="sequences">
-    /// The sequences to compare, or null for all that have a document. Pass the names after a restore of the database,
-    /// which may have lost every document of a sequence.
+    /// The sequences to compare. Null compares all that have a document or a fixed name, and reports others that
+    /// may have lost every document as <see cref="DiscrepancyKind.SequenceNotInDatabase"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the comparison.</param>
     /// <returns>The discrepancies, ordered by sequence and number.</returns>

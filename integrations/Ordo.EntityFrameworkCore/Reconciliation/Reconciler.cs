@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -9,15 +10,27 @@ namespace Ordo.EntityFrameworkCore;
 /// </remarks>
 internal sealed class Reconciler(Numberer numberer, TenantList allTenants, CancellationToken cancellationToken)
 {
+    /// <summary>How many of the newest entries of a register are searched for a key of this package.</summary>
+    private const int SampledEntries = 100;
+
     private readonly HashSet<Discrepancy> _found = [];
     private readonly HashSet<(string Sequence, string? Tenant)> _owners = [];
 
     public async Task<List<Discrepancy>> RunAsync(IReadOnlyCollection<string>? sequences)
     {
+        // List Ordo's sequences first. In the other order, a new tenant's first document could seem to be lost.
+        var candidates = sequences is null ? await ListCandidatesAsync().ConfigureAwait(false) : [];
         var tenants = await FindTenantsBySequenceAsync(sequences).ConfigureAwait(false);
-        foreach (var name in sequences ?? tenants.Select(group => group.Key))
+        var fixedNames = numberer.Settings.Rules.Values.Select(rule => rule.FixedSequence).OfType<string>();
+        var names = sequences ?? [.. tenants.Select(group => group.Key).Union(fixedNames)];
+        foreach (var name in names)
         {
             await CompareAsync(name, tenants[name]).ConfigureAwait(false);
+        }
+
+        foreach (var name in candidates.Except(names))
+        {
+            await ReportIfNumberedByPackageAsync(name).ConfigureAwait(false);
         }
 
         await allTenants.ForEachAsync(store => FindUnnumberedAsync(store, sequences)).ConfigureAwait(false);
@@ -27,6 +40,54 @@ internal sealed class Reconciler(Numberer numberer, TenantList allTenants, Cance
                 .OrderBy(found => found.Sequence, StringComparer.Ordinal)
                 .ThenBy(found => found.Number, StringComparer.Ordinal),
         ];
+    }
+
+    /// <summary>Lists the sequences that a function in <c>UseSequence</c> may have chosen for a lost document.</summary>
+    private async Task<List<string>> ListCandidatesAsync()
+    {
+        if (!numberer.Settings.Rules.Values.Any(rule => rule is { GetSequence: not null, FixedSequence: null }))
+        {
+            return [];
+        }
+
+        return await numberer
+            .Client.ListSequencesAsync(cancellationToken: cancellationToken)
+            .Where(sequence => sequence.LastNumber is not null)
+            .Select(sequence => sequence.Name)
+            .ToListAsync(cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <remarks>
+    /// The sequence may belong to another database. Its numbers are therefore not reported as missing, which would
+    /// invite an operator to void them.
+    /// </remarks>
+    private async Task ReportIfNumberedByPackageAsync(string sequence)
+    {
+        var filter = new RegisterFilter
+        {
+            Voided = false,
+            Descending = true,
+            Limit = SampledEntries,
+        };
+        var entry = await numberer
+            .Client.GetSequence(sequence)
+            .ListEntriesAsync(filter, cancellationToken: cancellationToken)
+            .Take(SampledEntries)
+            .FirstOrDefaultAsync(entry => Guid.TryParseExact(entry.IdempotencyKey, "D", out _), cancellationToken)
+            .ConfigureAwait(false);
+        if (entry is not null)
+        {
+            _found.Add(
+                new Discrepancy
+                {
+                    Sequence = sequence,
+                    Kind = DiscrepancyKind.SequenceNotInDatabase,
+                    Number = entry.Number,
+                    Reference = entry.Reference,
+                }
+            );
+        }
     }
 
     private async Task<ILookup<string, string?>> FindTenantsBySequenceAsync(IReadOnlyCollection<string>? sequences)
