@@ -244,6 +244,9 @@ public enum CommandStatus
     /// <summary>The consumer has not finished its previous replay.</summary>
     ReplayInProgress = 93,
 
+    /// <summary>A replay from this offset would leave dead letters on both sides of an earlier replay.</summary>
+    EarlierDeadLetters = 94,
+
     /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
     LeaseNotFound = 96,
 

@@ -269,6 +269,65 @@ public sealed class ConsumerTests
     }
 
     [Fact]
+    public void A_replay_from_an_offset_leaves_the_earlier_dead_letters_for_the_next_replay()
+    {
+        FailNext(3);
+        _driver.Require(Replay with { FromOffset = 2 });
+        Assert.Equal(3, Consumer.DeadLetterCount);
+        AssertPending(2, 3);
+        _driver.Require(Ack(NextAckId));
+        FailNext();
+        Assert.Equal(2, Consumer.DeadLetterCount);
+        Assert.Equal(
+            new NearestOffset(4),
+            _driver.Require(Replay with { FromOffset = 5 }, CommandStatus.EarlierDeadLetters)
+        );
+
+        _driver.Require(Replay);
+
+        foreach (var offset in new long[] { 1, 3 })
+        {
+            AssertPending(offset);
+            _driver.Require(Ack(NextAckId));
+        }
+
+        Assert.True(Consumer is { IsReplaying: false, DeadLetterCount: 0 });
+    }
+
+    [Fact]
+    public void A_replay_from_an_offset_keeps_the_rest_of_the_replay_that_it_replaces()
+    {
+        FailNext(2);
+        _driver.Require(PublishThree with { TopicName = "dead" });
+        FailNext();
+        _driver.Require(Replay);
+        _driver.Require(Ack(NextAckId));
+
+        _driver.Require(Replay with { FromOffset = 6 });
+
+        AssertPending(3);
+        _driver.Require(Ack(NextAckId));
+        Assert.Equal(1, Consumer.DeadLetterCount);
+        _driver.Require(Replay);
+        AssertPending(2);
+        _driver.Require(Ack(_driver.State.Consumers.Fetch("t", "c")!.SelectDeliveries(limit: 100).AckId!.Value));
+        Assert.True(Consumer is { IsReplaying: false, DeadLetterCount: 0 });
+    }
+
+    [Fact]
+    public void A_replay_from_an_offset_keeps_its_old_meaning_at_feature_level_1()
+    {
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial));
+        driver.Apply(PublishThree);
+        driver.Apply(Create);
+        driver.Apply(DeadLetter(driver.State.Consumers.Fetch("t", "c")!.SelectDeliveries(limit: 1).AckId!.Value));
+
+        Assert.Equal(CommandStatus.Ok, driver.Apply(Replay with { FromOffset = 2 }).Status);
+
+        Assert.Equal(0, driver.State.Consumers.Find("t", "c")!.DeadLetterCount);
+    }
+
+    [Fact]
     public void A_dead_letter_that_fails_in_another_consumer_is_replayed_with_its_own_headers()
     {
         FailNext();

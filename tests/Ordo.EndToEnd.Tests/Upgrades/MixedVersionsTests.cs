@@ -110,6 +110,7 @@ public sealed class MixedVersionsTests
             await using var client = new OrdoClient(options);
             await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"));
             await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}");
+            await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
         }
 
         await cluster.AssertEqualStatesAsync();
@@ -135,6 +136,20 @@ public sealed class MixedVersionsTests
     {
         var error = await Record.ExceptionAsync(request);
         Assert.True(error is null or OrdoRejectedException { ErrorCode: OrdoErrorCode.KeyReused }, $"{error}");
+    }
+
+    private static async Task ReplayFromOffsetAsync(ITopic orders)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await orders.PublishAsync([new("a"u8.ToArray()), new("b"u8.ToArray())], cancellationToken: token);
+        var billing = orders.GetConsumer("billing");
+        await billing.CreateAsync(cancellationToken: token);
+        foreach (var message in (await billing.FetchAsync(cancellationToken: token)).Messages)
+        {
+            await billing.DeadLetterAsync(message.AckId!, $"{orders.Name}.dead", 1, "Failed.", token);
+        }
+
+        Assert.True((await billing.ReplayAsync(fromOffset: 2, token)).Replaying);
     }
 
     private static async Task UseRegisterAsync(ISequence receipts)

@@ -5,7 +5,7 @@ namespace Ordo.Simulation;
 /// <summary>
 /// Derives from the commands what each consumer must receive next, and checks the state against that. No
 /// acknowledgment undoes a move. A failed message becomes exactly one dead letter, and a replay delivers exactly the
-/// consumer's own dead letters, as the original messages.
+/// consumer's own dead letters, as the original messages. A replay from an offset leaves the earlier ones for later.
 /// </summary>
 /// <remarks>The checker does not interpret epochs. It compares when a message was fetched with the last move.</remarks>
 internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCounters counters)
@@ -18,6 +18,9 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
 
     private readonly Dictionary<AckId, (ulong Position, bool IsReplay)> _lastFetches = [];
     private readonly Dictionary<(string Topic, string Name), Consumer> _consumers = [];
+
+    /// <summary>A replay from an offset also delivers the letters of a deleted consumer with the same name.</summary>
+    private readonly List<((string Topic, string Name) Owner, DeadLetter Letter)> _deadLetters = [];
     private long _deadLetterCount;
 
     /// <param name="position">The position of the state that the client has read.</param>
@@ -33,7 +36,7 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
         counters.AcknowledgmentsAfterMove += execution.Result.Status == CommandStatus.ConsumerMoved ? 1 : 0;
         if (execution.Result.Status == CommandStatus.Ok)
         {
-            Update(command, execution, state.Topics.Find(command.TopicName)!);
+            Update(command, execution, state);
         }
 
         var storedCount = state.Topics.Find(DeadLetterTopic)?.LastOffset ?? 0;
@@ -68,8 +71,9 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
         }
     }
 
-    private void Update(ConsumerCommand command, CommandExecution execution, TopicDescription topic)
+    private void Update(ConsumerCommand command, CommandExecution execution, IStateView state)
     {
+        var topic = state.Topics.Find(command.TopicName)!;
         var key = (command.TopicName, command.ConsumerName);
         switch (command)
         {
@@ -82,6 +86,11 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
                 break;
             case DeleteConsumerCommand:
                 _consumers.Remove(key);
+                break;
+            case ReplayDeadLettersCommand { FromOffset: { } from }:
+                var letters = _deadLetters.Where(item => item.Owner == key).Select(item => item.Letter);
+                _consumers[key]
+                    .ReplayFrom(from, letters, keepsEarlier: state.ClusterFeatureLevel >= FeatureLevel.Second);
                 break;
             case ReplayDeadLettersCommand:
                 counters.DeadLettersReplayed += _consumers[key].Failed.Count;
@@ -114,15 +123,20 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
 
         if (command is DeadLetterCommand && pendingOffset is { } original)
         {
-            consumer.Failed.Add(new DeadLetter(++_deadLetterCount, original));
+            var letter = new DeadLetter(++_deadLetterCount, original);
+            consumer.Failed.Add(letter);
+            _deadLetters.Add(((command.TopicName, command.ConsumerName), letter));
         }
     }
 
     private void CheckNextPage(ConsumerPage? page, Consumer consumer)
     {
         var count = consumer.Failed.Count + (page?.IsReplay == true ? consumer.ReplayedCount : 0);
+        var hasCount = consumer.HasExactCount
+            ? page?.Consumer.DeadLetterCount == count
+            : page?.Consumer.DeadLetterCount >= Math.Min(consumer.Failed.Count, 1);
         Require(
-            page?.Consumer.NextOffset == consumer.NextOffset && page.Consumer.DeadLetterCount == count,
+            page?.Consumer.NextOffset == consumer.NextOffset && hasCount,
             $"expected offset {consumer.NextOffset} and {count} dead letters, not {page?.Consumer}"
         );
         Require(page!.IsReplay || consumer.Replaying.Count == 0, $"the replay of {page.Consumer} has ended early");
@@ -153,6 +167,19 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
         public int ReplayedCount { get; set; }
 
         public List<DeadLetter> Replaying { get; } = [];
+
+        /// <summary>After a replay from an offset, the count must only show that dead letters are waiting.</summary>
+        public bool HasExactCount { get; private set; } = true;
+
+        public void ReplayFrom(long offset, IEnumerable<DeadLetter> allLetters, bool keepsEarlier)
+        {
+            var earlier = Failed.Concat(Replaying).Where(letter => keepsEarlier && letter.Offset < offset).ToList();
+            Failed.Clear();
+            Failed.AddRange(earlier.OrderBy(letter => letter.Offset));
+            Replaying.Clear();
+            Replaying.AddRange(allLetters.Where(letter => letter.Offset >= offset));
+            HasExactCount = false;
+        }
 
         public void MoveTo(TopicStart start, TopicDescription topic, ulong position)
         {

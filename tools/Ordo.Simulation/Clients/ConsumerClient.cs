@@ -21,7 +21,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         {
             null => [new CreateConsumerCommand(topic, _consumerName, PickStart())],
             { Consumer.TrimmedCount: > 0 } => [new MoveConsumerCommand(topic, _consumerName, PickStart())],
-            _ => Process(page, state.Position).ToArray(),
+            _ => Process(page, state).ToArray(),
         };
         return () =>
         {
@@ -34,11 +34,11 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         };
     }
 
-    private IEnumerable<Command> Process(ConsumerPage page, ulong position)
+    private IEnumerable<Command> Process(ConsumerPage page, IStateView state)
     {
         if (Random.NextBool(0.2))
         {
-            yield return PickInterference();
+            yield return PickInterference(state);
         }
 
         var fails = Random.NextBool(0.3);
@@ -48,7 +48,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         }
 
         _lastAckId = ackId;
-        World.Checkers.ConsumerChecker.OnFetched(ackId, position, page.IsReplay);
+        World.Checkers.ConsumerChecker.OnFetched(ackId, state.Position, page.IsReplay);
         if (fails && deliveries.Count > 0)
         {
             var attempts = new DeliveryAttempts(page.Consumer.Attempts.Count + 1, "failed");
@@ -69,12 +69,14 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         }
     }
 
-    private Command PickInterference() =>
+    private Command PickInterference(IStateView state) =>
         Random.Next(10) switch
         {
             0 => new DeleteConsumerCommand(topic, _consumerName),
             1 when _lastAckId is { } late => new AcknowledgeCommand(topic, _consumerName, late),
             < 5 => new MoveConsumerCommand(topic, _consumerName, PickStart()),
+            9 when state.Topics.Find(ConsumerChecker.DeadLetterTopic) is { LastOffset: > 1 and var last } =>
+                new ReplayDeadLettersCommand(topic, _consumerName, FromOffset: last - 1),
             _ => new ReplayDeadLettersCommand(topic, _consumerName),
         };
 

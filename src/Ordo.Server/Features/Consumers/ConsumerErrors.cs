@@ -21,6 +21,11 @@ internal static class ConsumerErrors
                 OrdoErrorCode.Rejected,
                 "The consumer has not finished its previous replay. Check that it is running, and try again later."
             ),
+            CommandStatus.EarlierDeadLetters => new(
+                OrdoErrorCode.Rejected,
+                "An earlier replay from an offset has already passed over dead letters, so nothing was replayed. "
+                    + $"Replay without an offset, or from at most offset {result.GetPayload<NearestOffset>().Offset}."
+            ),
             CommandStatus.OffsetTrimmed when command is ReplayDeadLettersCommand => new(
                 OrdoErrorCode.NotFound,
                 "Some of these dead letters were trimmed, so nothing was replayed. To replay the rest, start from "

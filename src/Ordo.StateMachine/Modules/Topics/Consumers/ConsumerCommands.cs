@@ -92,6 +92,9 @@ public sealed record ReplayDeadLettersCommand(string TopicName, string ConsumerN
             NotifiesAllMembers = true,
         };
 
+    public override long EstimateWork(IStateView state) =>
+        FromOffset is null ? base.EstimateWork(state) : CommandWork.Expensive;
+
     public override string? Validate() =>
         base.Validate() ?? (FromOffset is { } offset ? TopicRules.ValidateOffset(offset) : null);
 

@@ -13,7 +13,7 @@ internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCur
     /// <summary>The message that was next when the attempts were recorded. It may have been discarded since.</summary>
     public AckId AttemptedMessage { get; init; }
 
-    /// <summary>The dead letters since the last replay, or null if the consumer has never had one.</summary>
+    /// <summary>The dead letters that await a replay, or null if the consumer has never had one.</summary>
     public DeadLetterBacklog? DeadLetters { get; init; }
 
     /// <summary>
@@ -22,20 +22,43 @@ internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCur
     public DeadLetterReplay? Replay { get; init; }
 
     /// <summary>Reads a snapshot record without its kind.</summary>
-    public static ConsumerState Read(ref ByteReader reader) =>
-        new(reader.ReadString(), reader.ReadVarUInt64(), ConsumerCursor.Read(ref reader))
+    public static ConsumerState Read(ref ByteReader reader)
+    {
+        var consumer = new ConsumerState(reader.ReadString(), reader.ReadVarUInt64(), ConsumerCursor.Read(ref reader))
         {
             Attempts = DeliveryAttempts.Read(ref reader),
             AttemptedMessage = AckId.Read(ref reader),
             DeadLetters = reader.ReadBool() ? DeadLetterBacklog.Read(ref reader) : null,
             Replay = reader.ReadBool() ? DeadLetterReplay.Read(ref reader) : null,
         };
+        if (reader.RemainingBytes == 0 || consumer is not { DeadLetters: { } backlog, Replay: { } replay })
+        {
+            return consumer;
+        }
+
+        consumer = consumer with
+        {
+            DeadLetters = backlog with { Gap = OffsetSpan.ReadOptional(ref reader) },
+            Replay = replay with { Gap = OffsetSpan.ReadOptional(ref reader) },
+        };
+        if (!consumer.HasGap)
+        {
+            reader.MarkFailed();
+        }
+
+        return consumer;
+    }
 
     public bool IsValid =>
         (TopicRules.ValidateConsumerName(Name) ?? Attempts.Validate()) is null
         && Cursor.NextOffset > 0
         && DeadLetters is null or { FirstOffset: > 0, Count: >= 0 and <= StateSnapshot.MaxCounter }
-        && Replay is null or { Cursor.NextOffset: > 0, Count: >= 0 and <= StateSnapshot.MaxCounter };
+        && Replay is null or { Cursor.NextOffset: > 0, Count: >= 0 and <= StateSnapshot.MaxCounter }
+        && IsValidGap(DeadLetters?.Gap)
+        && IsValidGap(Replay?.Gap);
+
+    /// <summary>Only a replay from an offset leaves a gap, and only from feature level 2.</summary>
+    private bool HasGap => DeadLetters?.Gap is not null || Replay?.Gap is not null;
 
     public Charge Charge => new(QuotaResource.Consumers, OwnerUserId, TopicFootprint.ForConsumer(Name.Length));
 
@@ -51,6 +74,11 @@ internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCur
         DeadLetters?.WriteTo(writer);
         writer.WriteBool(Replay is not null);
         Replay?.WriteTo(writer);
+        if (HasGap)
+        {
+            OffsetSpan.WriteOptional(writer, DeadLetters?.Gap);
+            OffsetSpan.WriteOptional(writer, Replay?.Gap);
+        }
     }
 
     /// <summary>Returns the state after a message and all earlier ones of the same cursor were processed.</summary>
@@ -68,6 +96,8 @@ internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCur
             Replay = Replay! with { Cursor = cursor },
         };
     }
+
+    private static bool IsValidGap(OffsetSpan? gap) => gap is null || (gap.Start > 0 && gap.End > gap.Start);
 }
 
 /// <summary>A position that acknowledgments advance.</summary>
@@ -107,10 +137,13 @@ internal readonly record struct TopicReference(string Name, ulong Id)
     }
 }
 
-/// <summary>The dead letters that a consumer has produced since its last replay began.</summary>
+/// <summary>The dead letters of a consumer that no replay has covered yet.</summary>
 /// <param name="FirstOffset">Where the first of them is. Other messages can lie between them.</param>
 internal sealed record DeadLetterBacklog(TopicReference Topic, long FirstOffset, long Count)
 {
+    /// <summary>What a replay from an offset has covered, while earlier dead letters stayed in the backlog.</summary>
+    public OffsetSpan? Gap { get; init; }
+
     public static DeadLetterBacklog Read(ref ByteReader reader) =>
         new(TopicReference.Read(ref reader), reader.ReadVarInt64(), reader.ReadVarInt64());
 
@@ -129,6 +162,9 @@ internal sealed record DeadLetterBacklog(TopicReference Topic, long FirstOffset,
 /// <param name="Count">How many dead letters the consumer had when the replay began.</param>
 internal sealed record DeadLetterReplay(TopicReference Topic, ConsumerCursor Cursor, long EndOffset, long Count)
 {
+    /// <summary>What this replay passes over, because an earlier one has covered it.</summary>
+    public OffsetSpan? Gap { get; init; }
+
     public static DeadLetterReplay Read(ref ByteReader reader) =>
         new(
             TopicReference.Read(ref reader),
@@ -136,6 +172,11 @@ internal sealed record DeadLetterReplay(TopicReference Topic, ConsumerCursor Cur
             reader.ReadVarInt64(),
             reader.ReadVarInt64()
         );
+
+    public long SkipGap(long offset) => Gap is { } gap && offset >= gap.Start && offset < gap.End ? gap.End : offset;
+
+    /// <summary>Returns where a page that starts at an offset must end.</summary>
+    public long GetPageEnd(long offset) => Gap is { } gap && offset < gap.Start ? gap.Start : EndOffset;
 
     public void WriteTo(ByteWriter writer)
     {

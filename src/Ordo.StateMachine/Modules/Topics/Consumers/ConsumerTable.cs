@@ -63,7 +63,7 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         {
             // The limit does not apply yet, because some of these messages may belong to other consumers.
             var replay = consumer.Replay!;
-            var remaining = int.CreateSaturating(replay.EndOffset - offset);
+            var remaining = int.CreateSaturating(replay.GetPageEnd(offset) - offset);
             var deadLetters = topics.ReadPage(replay.Topic.Name, new TopicCursor(replay.Topic.Id, offset), remaining);
             return new ConsumerPage(description, replay.Cursor.Epoch, deadLetters, IsReplay: true);
         }
@@ -290,7 +290,10 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         var target = topics.FindTopic(command.DeadLetterTopic)!;
         var backlog =
             consumer.DeadLetters is { Count: > 0 } earlier && earlier.Topic == target.Reference
-                ? new DeadLetterBacklog(earlier.Topic, earlier.FirstOffset, earlier.Count + 1)
+                ? earlier with
+                {
+                    Count = earlier.Count + 1,
+                }
                 : new DeadLetterBacklog(target.Reference, target.LastOffset, Count: 1);
         Store(topic, consumer.AdvancePast(command.AckId) with { DeadLetters = backlog });
         return CommandResult.Ok();
@@ -323,16 +326,93 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
             return rejection;
         }
 
+        var remaining = backlog! with { Count = 0, Gap = null };
+        if (command.FromOffset is not null && services.HasFeatureLevel(FeatureLevel.Second))
+        {
+            if (IsReplaying(consumer) && consumer.Replay!.Topic != source.Reference)
+            {
+                return CommandResult.Transient(CommandStatus.ReplayInProgress);
+            }
+
+            // A backlog has at most one gap, so the dead letters that stay in it must be in one span.
+            var earlier = FindPendingSpans(consumer, source, before: from);
+            if (earlier is [_, var second, ..])
+            {
+                return RejectOffset(CommandStatus.EarlierDeadLetters, second.Start);
+            }
+
+            if (earlier is [var span])
+            {
+                var gap = new OffsetSpan(span.End, source.Messages.NextOffset);
+                var earlierCount = CountDeadLettersIn(span, source, command, total: count);
+                remaining = new DeadLetterBacklog(source.Reference, span.Start, earlierCount)
+                {
+                    Gap = gap.Length > 0 ? gap : null,
+                };
+            }
+        }
+
         var cursor = ConsumerCursor.StartAt(from, context);
+        var replayCount = Math.Max(0, count - remaining.Count);
         var replaying = consumer with
         {
-            Replay = new DeadLetterReplay(source.Reference, cursor, source.Messages.NextOffset, count),
-            DeadLetters = backlog! with { Count = 0 },
+            Replay = new DeadLetterReplay(source.Reference, cursor, source.Messages.NextOffset, replayCount)
+            {
+                Gap = command.FromOffset is null ? backlog.Gap : null,
+            },
+            DeadLetters = remaining,
             Attempts = DeliveryAttempts.None,
         };
         Store(topic, replaying);
         context.Emit(new ConsumerChanged(topic.Row.Name));
         return CommandResult.Ok();
+    }
+
+    /// <summary>Returns the retained spans before an offset that await a replay, in order and not adjacent.</summary>
+    private List<OffsetSpan> FindPendingSpans(ConsumerState consumer, Topic source, long before)
+    {
+        List<OffsetSpan> pending = [];
+        if (FindUnfinishedReplay(consumer) is { } replay && replay.Topic == source.Reference)
+        {
+            pending.AddRange(new OffsetSpan(replay.Cursor.NextOffset, replay.EndOffset).Without(replay.Gap));
+        }
+
+        if (consumer.DeadLetters is { Count: > 0 } backlog)
+        {
+            pending.AddRange(new OffsetSpan(backlog.FirstOffset, source.Messages.NextOffset).Without(backlog.Gap));
+        }
+
+        List<OffsetSpan> merged = [];
+        var clipped = pending.Select(span => span.Clip(source.Messages.FirstOffset, before));
+        foreach (var span in clipped.Where(span => span.Length > 0).OrderBy(span => span.Start))
+        {
+            if (merged is [.., var last] && last.End == span.Start)
+            {
+                merged[^1] = last with { End = span.End };
+            }
+            else
+            {
+                merged.Add(span);
+            }
+        }
+
+        return merged;
+    }
+
+    /// <summary>Counts a consumer's dead letters in a span of a topic that other consumers may share.</summary>
+    /// <remarks>
+    /// A command may read only one page. The rest of the span counts as the consumer's own, as far as its total allows.
+    /// </remarks>
+    private long CountDeadLettersIn(OffsetSpan span, Topic source, ConsumerCommand command, long total)
+    {
+        var cursor = new TopicCursor(source.Row.Id, span.Start);
+        var messages = topics.ReadPage(source.Row.Name, cursor, int.CreateSaturating(span.Length))!.Messages;
+        var count = messages.Count(message =>
+            DeadLetterHeaders.RemoveFrom(new(message, source.Row.Id, default), command.TopicName, command.ConsumerName)
+                is not null
+        );
+        var unread = span.Length - messages.Count;
+        return unread == 0 ? count : count + Math.Clamp(total - count, 1, unread);
     }
 
     private (Topic Topic, ConsumerState Consumer)? FindConsumer(string topicName, string name) =>
@@ -377,7 +457,7 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
 
     private DeadLetterReplay? FindUnfinishedReplay(ConsumerState consumer) =>
         consumer.Replay is { } replay
-        && replay.Cursor.NextOffset < replay.EndOffset
+        && replay.SkipGap(replay.Cursor.NextOffset) < replay.EndOffset
         && FindTopic(replay.Topic) is not null
             ? replay
             : null;
@@ -396,7 +476,7 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
             return null;
         }
 
-        var offset = GetNextOffset(replay.Cursor, after);
+        var offset = replay.SkipGap(GetNextOffset(replay.Cursor, after));
         return offset >= source.Messages.FirstOffset && offset < replay.EndOffset ? offset : null;
     }
 
