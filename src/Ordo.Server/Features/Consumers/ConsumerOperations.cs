@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Protocol.V1;
+using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -112,6 +113,13 @@ internal static class ConsumerOperations
         LogsFailure = true,
     };
 
+    /// <summary>An application's error can quote any data, so only those who may operate the consumer see it.</summary>
+    public static bool MaySeeErrors(Caller caller, string topic, string consumer)
+    {
+        var (permission, name) = ConsumerAccess.GetRequiredPermission(topic, consumer);
+        return (caller.CheckPermission(Permission.Read, topic) ?? caller.CheckPermission(permission, name)) is null;
+    }
+
     private static string? ValidateNames(string topic, string consumer) =>
         TopicRules.ValidateName(topic) ?? TopicRules.ValidateConsumerName(consumer);
 
@@ -155,7 +163,7 @@ internal static class ConsumerOperations
         var (deliveries, ackId) = fetched.SelectDeliveries(limit);
         return new FetchMessagesResponse
         {
-            Messages = { deliveries.Select(ToMessage) },
+            Messages = { deliveries.Select(delivery => ToMessage(delivery, call.Caller)) },
             AckId = ackId?.ToString() ?? "",
             Consumer = ToConsumer(fetched.Consumer, call),
         }.WithoutEmptyFields();
@@ -214,9 +222,9 @@ internal static class ConsumerOperations
     private static OperationError NotFound(string topic, string name, IStateView state) =>
         state.Topics.Contains(topic) ? ConsumerErrors.ConsumerNotFound(topic, name) : TopicErrors.TopicNotFound(topic);
 
-    private static Message ToMessage(Delivery delivery)
+    private static Message ToMessage(Delivery delivery, Caller caller)
     {
-        var message = MessageOperations.ToMessage(delivery.Message, delivery.TopicId);
+        var message = MessageOperations.ToMessage(delivery.Message, delivery.TopicId, caller);
         message.AckId = delivery.AckId.ToString();
         return message;
     }
@@ -231,7 +239,7 @@ internal static class ConsumerOperations
             LagAge = ProtobufTime.ToDuration(consumer.GetLagAgeMs(call.Clock.GetUtcNow().ToUnixTimeMilliseconds())),
             TrimmedCount = consumer.TrimmedCount,
             Attempts = consumer.Attempts.Count,
-            ErrorMessage = consumer.Attempts.Error,
+            ErrorMessage = MaySeeErrors(call.Caller, consumer.TopicName, consumer.Name) ? consumer.Attempts.Error : "",
             DeadLetterTopic = consumer.DeadLetterTopic ?? "",
             DeadLetterCount = consumer.DeadLetterCount,
             Replaying = consumer.IsReplaying,

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
@@ -107,7 +108,7 @@ internal static class MessageOperations
         var (cursor, page) = start.Value;
         var frame = page is null
             ? await WaitForMessagesAsync(read, cursor, request.Wait?.ToMs() ?? 0, call)
-            : ToFrame(page, read.Topic);
+            : ToFrame(page, read.Topic, call.Caller);
 
         // Check the permission again, because it may have been revoked while the read waited for messages.
         if (call.Caller.CheckPermission(Permission.Read, read.Topic) is { } denial)
@@ -145,7 +146,7 @@ internal static class MessageOperations
     public static MessagePage ToEmptyFrame(TopicCursor cursor) =>
         new() { TopicId = cursor.TopicId, NextOffset = cursor.NextOffset };
 
-    public static OperationResult<MessagePage> ToFrame(TopicPage page, string topic) =>
+    public static OperationResult<MessagePage> ToFrame(TopicPage page, string topic, Caller caller) =>
         page.Kind switch
         {
             TopicPageKind.TopicNotFound => TopicErrors.TopicNotFound(topic),
@@ -153,12 +154,12 @@ internal static class MessageOperations
             _ => new MessagePage
             {
                 TopicId = page.TopicId,
-                Messages = { page.Messages.Select(message => ToMessage(message, page.TopicId)) },
+                Messages = { page.Messages.Select(message => ToMessage(message, page.TopicId, caller)) },
                 NextOffset = page.NextCursor.NextOffset,
             },
         };
 
-    public static Message ToMessage(StoredMessage stored, ulong topicId)
+    public static Message ToMessage(StoredMessage stored, ulong topicId, Caller caller)
     {
         var message = new Message
         {
@@ -171,9 +172,16 @@ internal static class MessageOperations
         };
         if (!stored.EncodedHeaders.IsEmpty)
         {
-            message.Headers.Add(stored.DecodeHeaders());
+            message.Headers.Add(DecodeVisibleHeaders(stored, caller));
         }
 
         return message;
+    }
+
+    private static Dictionary<string, string> DecodeVisibleHeaders(StoredMessage stored, Caller caller)
+    {
+        var headers = stored.DecodeHeaders();
+        DeadLetterHeaders.HideErrors(headers, (topic, name) => ConsumerOperations.MaySeeErrors(caller, topic, name));
+        return headers;
     }
 }

@@ -61,7 +61,7 @@ internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, Re
         var outcome = await call.Member.WaitForValueAsync(Topic, ReadPage, local: true, call.Timeout, cancellation);
         return outcome.Failure is { } failure
             ? OperationError.From(failure)
-            : MessageOperations.ToFrame(outcome.Value!, Topic);
+            : MessageOperations.ToFrame(outcome.Value!, Topic, call.Caller);
 
         TopicPage? ReadPage(IStateView state)
         {

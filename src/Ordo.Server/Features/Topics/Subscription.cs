@@ -68,7 +68,9 @@ internal sealed class Subscription(WatchTopicRequest request, OperationCall call
             page = null;
         }
 
-        return page is null ? MessageOperations.ToEmptyFrame(cursor) : MessageOperations.ToFrame(page, _read.Topic);
+        return page is null
+            ? MessageOperations.ToEmptyFrame(cursor)
+            : MessageOperations.ToFrame(page, _read.Topic, call.Caller);
     }
 
     private async Task<OperationResult<MessagePage>> ReadAgainWhenMemoryIsFreeAsync(

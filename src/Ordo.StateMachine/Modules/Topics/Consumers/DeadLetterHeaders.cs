@@ -10,9 +10,9 @@ namespace Ordo.StateMachine;
 /// Clients cannot publish these headers. A replay therefore delivers only true copies of the consumer's own messages,
 /// even if others can write to the dead-letter topic.
 /// </remarks>
-internal static class DeadLetterHeaders
+public static class DeadLetterHeaders
 {
-    public const string Prefix = "ordo-dead-letter-";
+    internal const string Prefix = "ordo-dead-letter-";
 
     private const string Topic = Prefix + "topic";
     private const string TopicId = Prefix + "topic-id";
@@ -27,10 +27,29 @@ internal static class DeadLetterHeaders
     /// </summary>
     private const string PreviousPrefix = Prefix + "previous-";
 
-    public static bool IsReserved(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+    /// <summary>Removes the text of each error unless the reader may see the errors of its consumer.</summary>
+    /// <param name="maySee">Takes the names of a topic and its consumer.</param>
+    public static void HideErrors(Dictionary<string, string> headers, Func<string, string, bool> maySee)
+    {
+        Hide(Error, Topic, Consumer);
+        Hide(PreviousPrefix + "error", PreviousPrefix + "topic", PreviousPrefix + "consumer");
+
+        void Hide(string error, string topic, string consumer)
+        {
+            if (
+                headers.ContainsKey(error)
+                && !maySee(headers.GetValueOrDefault(topic, ""), headers.GetValueOrDefault(consumer, ""))
+            )
+            {
+                headers.Remove(error);
+            }
+        }
+    }
+
+    internal static bool IsReserved(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Creates the dead letter for a delivered message.</summary>
-    public static MessageContent AddTo(Delivery delivery, DeadLetterCommand command)
+    internal static MessageContent AddTo(Delivery delivery, DeadLetterCommand command)
     {
         var message = delivery.Message;
         var headers = ReplacePrefix(
@@ -52,7 +71,7 @@ internal static class DeadLetterHeaders
     /// Turns a dead letter back into the message that failed, so that a handler derives the same idempotency keys from
     /// it. Returns null if the message is not a dead letter of this consumer.
     /// </summary>
-    public static Delivery? RemoveFrom(Delivery deadLetter, string topic, string consumer)
+    internal static Delivery? RemoveFrom(Delivery deadLetter, string topic, string consumer)
     {
         var headers = deadLetter.Message.DecodeHeaders();
         if (headers.GetValueOrDefault(Topic) != topic || headers.GetValueOrDefault(Consumer) != consumer)
