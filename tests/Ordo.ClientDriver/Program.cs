@@ -69,9 +69,8 @@ async Task<object> RunAsync(string[] command)
         case ["watch", var topic, var count]:
             return await FormatAsync(client.GetTopic(topic).WatchAsync().Take(int.Parse(count)));
         case ["consume", var topic, var count]:
-            return await FormatAsync(
-                client.GetTopic(topic).GetConsumer("worker").ConsumeAsync().Take(int.Parse(count))
-            );
+            var consumed = await ConsumeAsync(client.GetTopic(topic).GetConsumer("worker"), int.Parse(count));
+            return await FormatAsync(consumed.ToAsyncEnumerable());
         default:
             return await RunLockCommandAsync(command);
     }
@@ -115,6 +114,28 @@ static IOrdoClient Connect(string connectionString, string[] settings)
     var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration);
     services.AddOrdoClient();
     return services.BuildServiceProvider().GetRequiredService<IOrdoClient>();
+}
+
+// The handler fails at the last message, which therefore is not acknowledged.
+static async Task<List<TopicMessage>> ConsumeAsync(ITopicConsumer consumer, int count)
+{
+    List<TopicMessage> messages = [];
+    try
+    {
+        await consumer.ConsumeAsync(
+            (message, _) =>
+            {
+                messages.Add(message);
+                return messages.Count < count ? Task.CompletedTask : throw new EndOfStreamException();
+            }
+        );
+    }
+    catch (EndOfStreamException)
+    {
+        // The handler has ended the read.
+    }
+
+    return messages;
 }
 
 static TimeSpan ParseSeconds(string text) => TimeSpan.FromSeconds(int.Parse(text));

@@ -2,12 +2,12 @@
 
 import base64
 import datetime
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager
 from typing import Self
 
 from . import _arguments as check
-from . import _readers
+from . import _handlers, _readers
 from ._attempts import Retry
 from ._base_client import BaseClient
 from ._http import Request
@@ -187,23 +187,36 @@ class AsyncOrdoClient(BaseClient):
         topic, start = check.name("topic", topic), check.cursor("start", start)
         return _readers.watch(self._current.invoker, topic, start, check.boolean("must_exist", must_exist))
 
-    def consume(
-        self: BaseClient, topic: str, consumer: str, *, lock: BaseHeldLock | None = None, must_exist: bool = False
-    ) -> AsyncGenerator[TopicMessage, None]:
-        """Like watch, but the cluster stores the position under the name `consumer`. Delivery is at least once.
+    async def consume(
+        self: BaseClient,
+        topic: str,
+        consumer: str,
+        handler: Callable[[TopicMessage], object],
+        *,
+        lock: BaseHeldLock | None = None,
+        must_exist: bool = False,
+    ) -> None:
+        """Passes each message to a handler, and acknowledges it once the handler has returned.
 
-        A message counts as processed when you request the next one. The position is stored after each page, about once
-        a second, and when the iterator is closed.
+        The cluster stores the position under the name `consumer`. Finished messages are acknowledged together within
+        about a second, and when the call ends, so a crash can repeat the last ones. The call waits for the topic and
+        through outages like watch, and ends only with an exception.
 
         Args:
-            lock: A held lock that keeps other processes from handling the same messages. Once it is lost, the iterator
+            handler: Gets one message at a time, in order. AsyncOrdoClient awaits its result, and OrdoClient calls it in
+                the caller's thread. If it raises, so does this call, and the next call starts with that message.
+            lock: A held lock that keeps other processes from handling the same messages. Once it is lost, the call
                 raises OrdoRejectedError with "stale-fencing-token".
+
+        Raises:
+            TypeError: If the handler returns unfinished work, such as a future or a generator.
         """
         if lock is not None and not isinstance(lock, BaseHeldLock):
             check.fail(TypeError, "lock", lock, "a held lock")
         topic, consumer = check.name("topic", topic), check.name("consumer", consumer)
         check.boolean("must_exist", must_exist)
-        return _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).read(must_exist)
+        handle = _handlers.adapt(handler, can_await=self._runtime_type is AsyncioRuntime)
+        await _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).run(handle, must_exist)
 
     def lock(
         self, name: str, *, ttl: float = 10, wait: float | None = None

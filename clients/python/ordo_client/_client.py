@@ -63,7 +63,7 @@ class OrdoClient(BaseClient):
     list_entries = _blocking_iterator(AsyncOrdoClient.list_entries)
     publish = _blocking(AsyncOrdoClient.publish)
     watch = _blocking_iterator(AsyncOrdoClient.watch)
-    consume = _blocking_iterator(AsyncOrdoClient.consume)
+    consume = _blocking(AsyncOrdoClient.consume)
 
     def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> AbstractContextManager[HeldLock]:
         """Holds a lock during a `with` block, and renews it from a thread. The lock is not reentrant.

@@ -130,7 +130,7 @@ class Invoker:
     def check_usable(self) -> None:
         self.check_open()
         if self.runtime.is_obsolete():
-            raise RuntimeError("This iterator belongs to another process or event loop. Create a new one.")
+            raise RuntimeError("This reader belongs to another process or event loop. Start a new one.")
 
     def check_open(self) -> None:
         if self.is_closed:

@@ -1,6 +1,8 @@
 """Reads registers and topics page by page."""
 
-from collections.abc import AsyncGenerator
+import contextlib
+import math
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from time import monotonic
 
 from ._attempts import Retry
@@ -11,7 +13,9 @@ from ._locks import BaseHeldLock
 from ._models import Json, RegisterEntry, TopicCursor, TopicMessage, to_message, to_register_entry
 
 PAGE_SIZE = 1000
-ACKNOWLEDGE_INTERVAL = 1
+MAX_BATCH_TIME = 1
+"""The seconds after which finished messages are acknowledged, even while the handler is busy with a later one."""
+BATCH_CHECK_INTERVAL = 0.25
 
 
 async def list_entries(invoker: Invoker, sequence: str, filters: Json) -> AsyncGenerator[RegisterEntry, None]:
@@ -44,49 +48,61 @@ class ConsumerReader:
         self._path = f"topics/{topic}/consumers/{consumer}"
         self._lock = lock
         self._fence = None if lock is None else lock.fence
-        self._processed_ack_id: str | None = None
-        """Covers the messages that the caller has processed, until they are acknowledged."""
+        self._finished_ack_id: str | None = None
+        """Covers the messages whose handler has returned."""
+        self._stored_ack_id: str | None = None
+        self._batch_ends_at = math.inf
+        self._has_ended = False
 
-    async def read(self, must_exist: bool) -> AsyncGenerator[TopicMessage, None]:
+    async def run(self, handle: Callable[[TopicMessage], Awaitable[None]], must_exist: bool) -> None:
         creation = Request("PUT", self._path, fence=self._fence)
         await _call_when_topic_exists(self._invoker, creation, Retry.IN_SESSION, must_exist)
         fetch = Request("GET", f"{self._path}/messages", wait=POLL_WAIT, before_attempt=self._check_lock)
         try:
+            self._invoker.runtime.spawn(self._acknowledge_during_slow_handlers())
             while True:
-                page = await self._invoker.poll(fetch)
-                acknowledge_at = monotonic() + ACKNOWLEDGE_INTERVAL
-                # During a replay of dead letters, even an empty page must be acknowledged.
-                self._processed_ack_id = None if page["messages"] else page.get("ackId")
-                for message in page["messages"]:
-                    self._invoker.check_usable()
-                    self._check_lock()
-                    yield to_message(message)
-                    self._processed_ack_id = message["ackId"]
-                    if monotonic() >= acknowledge_at:
-                        break
-                await self._acknowledge()
+                await self._handle_batch(await self._invoker.poll(fetch), handle)
+                await self._acknowledge(self._invoker.poll)
         finally:
-            if self._processed_ack_id is not None and not self._invoker.runtime.is_obsolete():
-                await self._invoker.clean_up(self._create_acknowledgment())
+            self._has_ended = True
+            if not self._invoker.runtime.is_obsolete():
+                await self._acknowledge(self._invoker.clean_up)
 
-    async def _acknowledge(self) -> None:
+    async def _handle_batch(self, page: Json, handle: Callable[[TopicMessage], Awaitable[None]]) -> None:
+        """A slow handler gets only a part of the page. The next fetch then also shows a move or a replay."""
+        # During a replay of dead letters, even an empty page must be acknowledged.
+        self._finished_ack_id = None if page["messages"] else page.get("ackId")
+        self._batch_ends_at = monotonic() + MAX_BATCH_TIME
+        for message in page["messages"]:
+            self._invoker.check_usable()
+            self._check_lock()
+            await handle(to_message(message))
+            self._finished_ack_id = message["ackId"]
+            if monotonic() >= self._batch_ends_at:
+                break
+        self._batch_ends_at = math.inf
+
+    async def _acknowledge_during_slow_handlers(self) -> None:
+        """Runs beside the handler. That needs no lock, because a repeated or late acknowledgment changes nothing."""
+        while not self._has_ended and not self._invoker.is_closed:
+            if monotonic() >= self._batch_ends_at:
+                # The reader repeats a failed acknowledgment at the end of the batch, and raises the error there.
+                with contextlib.suppress(Exception):
+                    await self._acknowledge(self._invoker.call)
+            await self._invoker.runtime.sleep(BATCH_CHECK_INTERVAL)
+
+    async def _acknowledge(self, send: Callable[[Request], Awaitable[object]]) -> None:
+        ack_id = self._finished_ack_id
+        if ack_id is None or ack_id == self._stored_ack_id:
+            return
+        path = f"{self._path}/acknowledge"
         try:
-            if self._processed_ack_id is not None:
-                await self._invoker.poll(self._create_acknowledgment())
+            await send(Request("POST", path, {"ackId": ack_id}, fence=self._fence, before_attempt=self._check_lock))
         except OrdoRejectedError as error:
             # After a move, the next page starts at the consumer's new position.
             if error.code != "consumer-moved":
                 raise
-        self._processed_ack_id = None
-
-    def _create_acknowledgment(self) -> Request:
-        return Request(
-            "POST",
-            f"{self._path}/acknowledge",
-            {"ackId": self._processed_ack_id},
-            fence=self._fence,
-            before_attempt=self._check_lock,
-        )
+        self._stored_ack_id = ack_id
 
     def _check_lock(self) -> None:
         if self._lock is not None and not self._lock.is_held:

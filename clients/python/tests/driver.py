@@ -10,7 +10,7 @@ from collections.abc import Generator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from ordo_client import AsyncOrdoClient, OrdoClient, OrdoError, OrdoRejectedError
+from ordo_client import AsyncOrdoClient, OrdoClient, OrdoError, OrdoRejectedError, TopicMessage
 
 
 async def resolve(result: Any) -> Any:
@@ -23,6 +23,24 @@ async def take(items: Any, count: int) -> list[Any]:
             return list(itertools.islice(items, count))
     async with contextlib.aclosing(items):
         return [await anext(items) for _ in range(count)]
+
+
+class EnoughMessages(Exception):
+    pass
+
+
+async def consume(client: Any, topic: str, count: int) -> list[TopicMessage]:
+    """The handler fails at the last message, which therefore is not acknowledged."""
+    messages: list[TopicMessage] = []
+
+    def handle(message: TopicMessage) -> None:
+        messages.append(message)
+        if len(messages) == count:
+            raise EnoughMessages
+
+    with contextlib.suppress(EnoughMessages):
+        await resolve(client.consume(topic, "worker", handle))
+    return messages
 
 
 class Driver:
@@ -69,8 +87,10 @@ class Driver:
             case ["publish", topic, data]:
                 return await resolve(client.publish(topic, bytes.fromhex(data), headers={"from": "Zoë"}))
             case ["watch" | "consume" as verb, topic, count]:
-                reader = client.watch(topic) if verb == "watch" else client.consume(topic, "worker")
-                messages = await take(reader, int(count))
+                if verb == "watch":
+                    messages = await take(client.watch(topic), int(count))
+                else:
+                    messages = await consume(client, topic, int(count))
                 return " ".join(f"{item.offset}:{item.data.hex()}:{item.headers['from']}" for item in messages)
             case ["lock", name, ttl, wait]:
                 enter: Any = self.lock_scope.enter_async_context if self.is_async else self.lock_scope.enter_context

@@ -137,7 +137,9 @@ class ArgumentTests(unittest.TestCase):
             ("data", lambda: client.publish("a", bytes(1_000_001))),
             ("headers", lambda: client.publish("a", "", headers={"b": 1})),
             ("start", lambda: client.watch("a", start=1)),
-            ("consumer", lambda: client.consume("a", "")),
+            ("consumer", lambda: client.consume("a", "", print)),
+            ("handler", lambda: client.consume("a", "b", None)),
+            ("handler", lambda: client.consume("a", "b", asyncio.sleep)),
             ("ttl", lambda: client.lock("a", ttl=float("nan")).__enter__()),
             ("token", lambda: OrdoClient(URL, token="secret\nsecret")),
             ("token_file", lambda: OrdoClient(URL, token_file="secret")),
@@ -577,17 +579,95 @@ class ClientTests(unittest.TestCase):
         self.assertEqual("", first.text)
         self.assertEqual(largest, next(self.client.watch(self.name, start=first.next_cursor)).data)
 
-    def test_consumer_stops_when_its_lock_ends(self) -> None:
-        self.client.publish(self.name, "a")
-        self.client.publish(self.name, "b")
-        with self.client.lock(self.name, ttl=TIMEOUT) as held:
-            messages = self.client.consume(self.name, "worker", lock=held)
-            next(messages)
-        self.assertRaisesRegex(OrdoRejectedError, "no longer held", next, messages)
-
     def test_asyncio_client_works_in_one_event_loop_after_another(self) -> None:
         client = AsyncOrdoClient(URL, timeout=TIMEOUT)
         self.assertEqual([1, 2], [asyncio.run(client.next_id(self.name)) for _ in range(2)])
+
+
+class ConsumeTests(unittest.TestCase):
+    def setUp(self) -> None:
+        self.client = self.enterContext(OrdoClient(URL, timeout=TIMEOUT))
+        self.name = unique_name()
+        for text in "abc":
+            self.client.publish(self.name, text)
+
+    def get_next_offset(self) -> int:
+        return int(call_api("GET", f"topics/{self.name}/consumers/worker")["nextOffset"])
+
+    def wait_for_offset(self, offset: int) -> None:
+        deadline = time.monotonic() + TIMEOUT
+        while self.get_next_offset() != offset:
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+
+    def consume_with_asyncio(self, handler: Callable[[Any], object]) -> None:
+        async def consume() -> None:
+            async with AsyncOrdoClient(URL, timeout=TIMEOUT) as client:
+                await client.consume(self.name, "worker", handler)
+
+        asyncio.run(consume())
+
+    def test_failure_acknowledges_only_the_earlier_messages(self) -> None:
+        def handle(message: Any) -> None:
+            if message.text == "b":
+                raise KeyboardInterrupt
+
+        self.assertRaises(KeyboardInterrupt, self.client.consume, self.name, "worker", handle)
+        self.assertEqual(2, self.get_next_offset())
+
+    def test_cancellation_acknowledges_only_the_earlier_messages(self) -> None:
+        async def handle(message: Any) -> None:
+            task = asyncio.current_task()
+            if task is not None and message.text == "b":
+                task.cancel()
+            await asyncio.sleep(0)
+
+        self.assertRaises(asyncio.CancelledError, self.consume_with_asyncio, handle)
+        self.assertEqual(2, self.get_next_offset())
+
+    def test_slow_handler_does_not_hold_back_finished_messages(self) -> None:
+        def handle(message: Any) -> None:
+            if message.text == "b":
+                self.wait_for_offset(2)
+                raise EOFError
+
+        self.assertRaises(EOFError, self.client.consume, self.name, "worker", handle)
+
+    def test_slow_async_handler_does_not_hold_back_finished_messages(self) -> None:
+        async def handle(message: Any) -> None:
+            if message.text == "b":
+                await asyncio.to_thread(self.wait_for_offset, 2)
+                raise EOFError
+
+        self.assertRaises(EOFError, self.consume_with_asyncio, handle)
+
+    def test_handler_that_returns_unfinished_work_acknowledges_nothing(self) -> None:
+        async def forget_to_await(message: Any) -> object:
+            return asyncio.sleep(0)
+
+        pool = self.enterContext(ThreadPoolExecutor(1))
+        handlers: list[Callable[[Any], object]] = [
+            lambda message: asyncio.sleep(0),
+            lambda message: (byte for byte in message.data),
+            lambda message: pool.submit(str, message),
+        ]
+        for handler in handlers:
+            self.assertRaisesRegex(TypeError, "not acknowledged", self.client.consume, self.name, "worker", handler)
+        self.assertRaisesRegex(TypeError, "not acknowledged", self.consume_with_asyncio, forget_to_await)
+        self.assertEqual(1, self.get_next_offset())
+
+    def test_consumer_stops_when_its_lock_ends(self) -> None:
+        texts = []
+        with contextlib.ExitStack() as scope:
+            held = scope.enter_context(self.client.lock(self.name, ttl=TIMEOUT))
+
+            def handle(message: Any) -> None:
+                texts.append(message.text)
+                scope.close()
+
+            with self.assertRaisesRegex(OrdoRejectedError, "no longer held"):
+                self.client.consume(self.name, "worker", handle, lock=held)
+        self.assertEqual((["a"], 1), (texts, self.get_next_offset()))
 
 
 class AsyncClientTests(unittest.IsolatedAsyncioTestCase):

@@ -76,6 +76,7 @@ const dateText = matching(/^20(?!00)\d\d-\d\d-\d\d$/, "the form '2026-12-31', fr
 
 export const boolean = satisfying((value) => typeof value === 'boolean', 'true or false');
 export const signal = satisfying((value) => value instanceof AbortSignal, 'an AbortSignal');
+export const handler = satisfying((value) => typeof value === 'function', 'a function that takes a message');
 const int64 = satisfying((value) => typeof value === 'bigint' && value > 0n && value < 2n ** 63n, 'a positive bigint');
 
 export const fence = having({ lockName: name, token: int64 });

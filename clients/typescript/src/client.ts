@@ -14,6 +14,7 @@ import type {
   IdRange,
   ListEntriesOptions,
   LockOptions,
+  MessageHandler,
   NumberOptions,
   PublishOptions,
   RegisterEntry,
@@ -160,16 +161,20 @@ export class OrdoClient implements AsyncDisposable {
   }
 
   /**
-   * Like {@link watch}, but the cluster stores the position under the name `consumer`. Delivery is at least once.
+   * Passes each message to a handler, one at a time and in order, and acknowledges it once the handler has returned.
    *
-   * A message counts as processed when you request the next one. The position is stored after each page, about once a
-   * second, and when the loop ends.
+   * The cluster stores the position under the name `consumer`. Finished messages are acknowledged together within about
+   * a second, and when the call ends, so a crash can repeat the last ones. The call waits for the topic and through
+   * outages like {@link watch}, and ends only with an error, such as the reason of its signal.
+   *
+   * @throws What the handler throws. The next call then starts with that message.
    */
-  consume(topic: string, consumer: string, options: ConsumeOptions = {}): AsyncGenerator<TopicMessage, void> {
+  async consume(topic: string, consumer: string, handler: MessageHandler, options: ConsumeOptions = {}): Promise<void> {
     check.name('topic', topic);
     check.name('consumer', consumer);
+    check.handler('handler', handler);
     check.options(options, { ...topicReadChecks, lock: check.heldLock });
-    return readers.consume(this.#invoker, topic, consumer, options);
+    await readers.consume(this.#invoker, topic, consumer, handler, options);
   }
 
   /**

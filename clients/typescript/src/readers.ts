@@ -1,14 +1,23 @@
 // Reads registers and topics page by page.
+import { types } from 'node:util';
 import type { Retry } from './attempts.js';
 import { isRejection, warn } from './errors.js';
 import { pollWaitMs, type Invoker } from './invoker.js';
 import { toMessage, toRegisterEntry, type ConsumerPage, type EntryPage, type MessagePage } from './responses.js';
 import type { Request } from './transport.js';
-import type { ConsumeOptions, ListEntriesOptions, RegisterEntry, TopicMessage, WatchOptions } from './types.js';
+import type {
+  ConsumeOptions,
+  ListEntriesOptions,
+  MessageHandler,
+  RegisterEntry,
+  TopicMessage,
+  WatchOptions,
+} from './types.js';
 import { sleep } from './waiting.js';
 
 const pageSize = 1000;
-const acknowledgeIntervalMs = 1000;
+/** When finished messages are acknowledged, even while the handler is busy with a later one. */
+const maxBatchMs = 1000;
 
 export async function* listEntries(
   invoker: Invoker,
@@ -50,12 +59,13 @@ export async function* watch(
   }
 }
 
-export async function* consume(
+export async function consume(
   invoker: Invoker,
   topic: string,
   consumer: string,
+  handler: MessageHandler,
   { lock, mustExist, signal }: ConsumeOptions,
-): AsyncGenerator<TopicMessage, void> {
+): Promise<void> {
   const path = `topics/${topic}/consumers/${consumer}`;
   const fence = lock?.fence;
   const checkLock = () => lock?.lost.throwIfAborted();
@@ -69,28 +79,59 @@ export async function* consume(
   const acknowledge: Request = { method: 'POST', path: `${path}/acknowledge`, fence, beforeAttempt: checkLock };
 
   await callWhenTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session', mustExist);
-  // Covers the messages that the caller has processed, until they are acknowledged.
+  // Covers the messages whose handler has returned, until they are acknowledged.
   let ackId: string | undefined;
-  try {
-    while (true) {
-      const page = await invoker.poll<ConsumerPage>(fetch);
-      const acknowledgeAt = performance.now() + acknowledgeIntervalMs;
-      // During a replay of dead letters, even an empty page must be acknowledged.
-      ackId = page.messages.length === 0 ? page.ackId : undefined;
+
+  async function acknowledgeFinished(stop: AbortSignal | undefined): Promise<void> {
+    const sent = ackId;
+    if (sent === undefined) return;
+    await invoker.poll({ ...acknowledge, query: { ackId: sent }, signal: stop }).catch(ignoreMove);
+    if (ackId === sent) ackId = undefined;
+  }
+
+  /** A slow handler gets only a part of the page. The next fetch then also shows a move or a replay. */
+  async function handleBatch(page: ConsumerPage): Promise<void> {
+    // During a replay of dead letters, even an empty page must be acknowledged.
+    ackId = page.messages.length === 0 ? page.ackId : undefined;
+    const endsAt = performance.now() + maxBatchMs;
+    const ended = new AbortController();
+    let isDue = false;
+    const timer = setTimeout(() => {
+      isDue = true;
+      // A failed acknowledgment is repeated after the batch, which reports the error.
+      acknowledgeFinished(ended.signal).catch(() => {});
+    }, maxBatchMs);
+    try {
       for (const message of page.messages) {
         signal?.throwIfAborted();
         checkLock();
-        yield toMessage(message);
+        await handle(handler, toMessage(message));
         ackId = message.ackId;
-        if (performance.now() >= acknowledgeAt) break;
+        // The timer cannot fire while the handler keeps the event loop busy.
+        if (isDue || performance.now() >= endsAt) break;
       }
-      if (ackId !== undefined) {
-        await invoker.poll({ ...acknowledge, query: { ackId }, signal }).catch(ignoreMove);
-        ackId = undefined;
-      }
+    } finally {
+      clearTimeout(timer);
+      ended.abort();
+    }
+  }
+
+  try {
+    while (true) {
+      await handleBatch(await invoker.poll<ConsumerPage>(fetch));
+      await acknowledgeFinished(signal);
     }
   } finally {
     if (ackId !== undefined) await invoker.cleanUp({ ...acknowledge, query: { ackId } });
+  }
+}
+
+async function handle(handler: MessageHandler, message: TopicMessage): Promise<void> {
+  if (types.isGeneratorObject(await handler(message))) {
+    throw new TypeError(
+      `Invalid handler. It returned a generator, which has not run, so the message at offset ${message.offset} was ` +
+        'not acknowledged. Use an ordinary or async function.',
+    );
   }
 }
 

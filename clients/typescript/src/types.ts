@@ -83,9 +83,12 @@ export interface WatchOptions extends TopicReadOptions {
   start?: TopicCursor;
 }
 
+/** Processes a message. If it returns a promise, the message is finished once that promise is fulfilled. */
+export type MessageHandler = (message: TopicMessage) => unknown;
+
 export interface ConsumeOptions extends TopicReadOptions {
   /**
-   * A held lock that keeps other processes from handling the same messages. Once it is lost, the iterator throws
+   * A held lock that keeps other processes from handling the same messages. Once it is lost, `consume` throws
    * `OrdoRejectedError` with `stale-fencing-token`.
    */
   lock?: HeldLock;

@@ -13,7 +13,13 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { compileFunction, createContext } from 'node:vm';
-import { OrdoClient, OrdoOutcomeUnknownError, OrdoUnavailableError, type HeldLock } from 'ordo-client';
+import {
+  OrdoClient,
+  OrdoOutcomeUnknownError,
+  OrdoUnavailableError,
+  type HeldLock,
+  type TopicMessage,
+} from 'ordo-client';
 
 const url = process.env.ORDO_URL!;
 const timeoutMs = 120_000;
@@ -102,6 +108,7 @@ test('an error names the argument without reaching a member', async () => {
     ['headers', () => client.publish('a', '', { headers: new Map() })],
     ['start', () => client.watch('a', { start: 1 })],
     ['consumer', () => client.consume('a')],
+    ['handler', () => client.consume('a', 'b', { mustExist: true })],
     ['ttlMs', () => client.lock('a', { ttlMs: 10 })],
     ['callback', () => client.lock('a', {}, () => {})],
     ['token', () => new OrdoClient(url, { token: 'secret\nsecret' })],
@@ -210,16 +217,58 @@ test('a watch continues at a cursor with empty and largest messages', async () =
   assert.deepEqual((await client.watch(name, { start: first.nextCursor }).next()).value!.data, largest);
 });
 
+async function createTopic(client: OrdoClient): Promise<string> {
+  const name = randomUUID();
+  for (const data of 'abc') await client.publish(name, data);
+  return name;
+}
+
+async function getNextOffset(topic: string): Promise<number> {
+  const response = await fetch(`${url}/v1/topics/${topic}/consumers/worker`);
+  return ((await response.json()) as { nextOffset: number }).nextOffset;
+}
+
 test('a consumer stops when its lock ends', async () => {
   await using client = new OrdoClient(url, { timeoutMs });
-  const name = randomUUID();
-  await client.publish(name, 'a');
-  await client.publish(name, 'b');
+  const name = await createTopic(client);
   const lock = await client.lock(name, { ttlMs: timeoutMs });
-  const messages = client.consume(name, 'worker', { lock });
-  await messages.next();
-  await lock.release();
-  await assert.rejects(messages.next(), { code: 'stale-fencing-token' });
+  const texts: string[] = [];
+  const handle = async (message: TopicMessage) => {
+    texts.push(message.text);
+    await lock.release();
+  };
+  await assert.rejects(client.consume(name, 'worker', handle, { lock }), { code: 'stale-fencing-token' });
+  assert.deepEqual([texts, await getNextOffset(name)], [['a'], 1]);
+});
+
+test('a consumer acknowledges exactly the messages whose handler has returned', async () => {
+  await using client = new OrdoClient(url, { timeoutMs });
+  const name = await createTopic(client);
+  await assert.rejects(
+    client.consume(name, 'worker', async function* () {}),
+    /not acknowledged/,
+  );
+  assert.equal(await getNextOffset(name), 1);
+
+  const failAtB = async (message: TopicMessage) => assert.notEqual(message.text, 'b');
+  await assert.rejects(client.consume(name, 'worker', failAtB), assert.AssertionError);
+  assert.equal(await getNextOffset(name), 2);
+
+  const stop = new AbortController();
+  const abort = () => stop.abort();
+  await assert.rejects(client.consume(name, 'worker', abort, { signal: stop.signal }), { name: 'AbortError' });
+  assert.equal(await getNextOffset(name), 3);
+});
+
+test('a slow handler does not hold back finished messages', { timeout: timeoutMs }, async () => {
+  await using client = new OrdoClient(url, { timeoutMs });
+  const name = await createTopic(client);
+  const handle = async (message: TopicMessage) => {
+    if (message.text === 'a') return;
+    while ((await getNextOffset(name)) !== 2) await setTimeout(50);
+    throw new Error('Done.');
+  };
+  await assert.rejects(client.consume(name, 'worker', handle), /Done/);
 });
 
 test('only the token and the cluster ID depend on headers', async (context) => {
@@ -484,7 +533,7 @@ test('a reader can require that its topic exists', async () => {
   await using client = new OrdoClient(url, { timeoutMs });
   const options = { mustExist: true };
   await assert.rejects(client.watch(randomUUID(), options).next(), { code: 'topic-not-found' });
-  await assert.rejects(client.consume(randomUUID(), 'worker', options).next(), { code: 'topic-not-found' });
+  await assert.rejects(client.consume(randomUUID(), 'worker', String, options), { code: 'topic-not-found' });
 });
 
 test('the package runs as CommonJS in another realm, as in Jest, and leaves no timer', async () => {

@@ -8,11 +8,29 @@ let held: HeldLock;
 
 const toMs = (seconds: string) => Number(seconds) * 1000;
 
+const format = ({ offset, data, headers }: TopicMessage) =>
+  `${offset}:${Buffer.from(data).toString('hex')}:${headers.from}`;
+
 async function take(messages: AsyncIterable<TopicMessage>, count: string): Promise<string> {
   const texts = [];
-  for await (const { offset, data, headers } of messages) {
-    texts.push(`${offset}:${Buffer.from(data).toString('hex')}:${headers.from}`);
+  for await (const message of messages) {
+    texts.push(format(message));
     if (texts.length === Number(count)) break;
+  }
+  return texts.join(' ');
+}
+
+/** The handler fails at the last message, which therefore is not acknowledged. */
+async function consume(topic: string, count: string): Promise<string> {
+  const texts: string[] = [];
+  const enough = new Error('Enough messages.');
+  try {
+    await client.consume(topic, 'worker', (message) => {
+      texts.push(format(message));
+      if (texts.length === Number(count)) throw enough;
+    });
+  } catch (error) {
+    if (error !== enough) throw error;
   }
   return texts.join(' ');
 }
@@ -52,7 +70,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   publish: (topic, data) => client.publish(topic, Buffer.from(data, 'hex'), { headers: { from: 'Zoë' } }),
   'existing-publish': (topic) => client.publish(topic, Buffer.of(0), { mustExist: true }),
   watch: (topic, count) => take(client.watch(topic), count),
-  consume: (topic, count) => take(client.consume(topic, 'worker'), count),
+  consume,
   async lock(name, ttl, wait) {
     held = await client.lock(name, { ttlMs: toMs(ttl), waitMs: toMs(wait) });
   },

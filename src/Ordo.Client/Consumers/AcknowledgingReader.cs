@@ -1,18 +1,20 @@
-using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 
 namespace Ordo.Client;
 
 /// <summary>Implements <see cref="ITopicConsumer.ConsumeAsync"/> by fetching and acknowledging pages.</summary>
-internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ConsumerHandle consumer)
+internal sealed class AcknowledgingReader(
+    OrdoClient client,
+    ITopic topic,
+    ConsumerHandle consumer,
+    Func<TopicMessage, CancellationToken, Task> handler
+)
 {
     private const int PageSize = 1000;
 
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AcknowledgeInterval = TimeSpan.FromSeconds(1);
 
-    private TimeSpan Now => client.Settings.ElapsedSinceCreation;
-
-    public async IAsyncEnumerable<TopicMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The read counts as one wait even between its fetches, so that a newer subscription cannot take its place.
         using var counted = client.MessageWaits.Enter();
@@ -23,40 +25,62 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, Consu
                 .ConfigureAwait(false);
         }
 
-        // The ack ID of what the caller has processed, until it is acknowledged.
-        string? processed = null;
+        while (true)
+        {
+            var page = await RetryAsync(FetchAsync, cancellationToken).ConfigureAwait(false);
+            await HandlePageAsync(page, cancellationToken).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task HandlePageAsync(ConsumerMessagePage page, CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        ExceptionDispatchInfo? handlerFailure = null;
+        var batch = new MessageBatch(page, client.Settings.Clock, ackId => AcknowledgeAsync(ackId, ending.Token));
         try
         {
-            while (true)
+            await batch.RunAsync(TryHandleAsync).ConfigureAwait(false);
+        }
+        catch (Exception) when (handlerFailure is not null)
+        {
+            // A failed acknowledgment must not hide the handler's exception.
+        }
+
+        handlerFailure?.Throw();
+
+        async Task<bool> TryHandleAsync(TopicMessage message)
+        {
+            try
             {
-                var page = await RetryAsync(FetchAsync, cancellationToken).ConfigureAwait(false);
-                var acknowledgeAt = Now + AcknowledgeInterval;
-                processed = page.Messages.Count == 0 ? page.AckId : null;
-
-                // A slow caller gets only a part of the page. The next fetch then also shows a move or a replay.
-                foreach (var message in page.Messages.TakeWhile(_ => Now < acknowledgeAt))
-                {
-                    yield return message;
-                    processed = message.AckId;
-                    cancellationToken.ThrowIfCancellationRequested();
-                }
-
-                if (processed is { } ackId)
-                {
-                    await RetryAsync(token => TryAcknowledgeAsync(ackId, token), cancellationToken)
-                        .ConfigureAwait(false);
-                    processed = null;
-                }
+                cancellationToken.ThrowIfCancellationRequested();
+                await handler(message, cancellationToken).ConfigureAwait(false);
+                return true;
+            }
+#pragma warning disable CA1031 // The exception is thrown again once the earlier messages are acknowledged.
+            catch (Exception failure)
+#pragma warning restore CA1031
+            {
+                handlerFailure = ExceptionDispatchInfo.Capture(failure);
+                await ending.CancelAsync().ConfigureAwait(false);
+                return false;
             }
         }
-        finally
+    }
+
+    /// <summary>Waits through outages until the read is ending, and then makes one last attempt.</summary>
+    private async Task AcknowledgeAsync(string ackId, CancellationToken ending)
+    {
+        try
         {
-            if (processed is not null)
-            {
-                // The read is already ending, and a failure here must not hide the reason.
-                Task last = TryAcknowledgeAsync(processed, CancellationToken.None);
-                await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            ending.ThrowIfCancellationRequested();
+            await RetryAsync(token => TryAcknowledgeAsync(ackId, token), ending).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        {
+            // A failure here must not hide the reason why the read ends.
+            Task last = TryAcknowledgeAsync(ackId, CancellationToken.None);
+            await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -65,8 +65,14 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
             OrdoErrorCode.TopicNotFound
         );
 
-    public IAsyncEnumerable<TopicMessage> ConsumeAsync(CancellationToken cancellationToken = default) =>
-        new AcknowledgingReader(client, topic, this).ReadAsync(cancellationToken);
+    public Task ConsumeAsync(
+        Func<TopicMessage, CancellationToken, Task> handler,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        return new AcknowledgingReader(client, topic, this, handler).RunAsync(cancellationToken);
+    }
 
     public async Task<ConsumerMessagePage> FetchAsync(
         int limit = 1000,

@@ -51,14 +51,19 @@ public interface ITopicConsumer
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<bool> DeleteAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Reads the consumer's messages, and acknowledges those that you have processed.</summary>
+    /// <summary>Passes each message to a handler, and acknowledges it once the handler has returned.</summary>
     /// <remarks>
-    /// A missing consumer is created, after waiting for its topic if necessary. A message counts as processed when you
-    /// request the next one. Messages are acknowledged after each page and about once a second, so the last ones can
-    /// be delivered again after a crash. Once it has begun, the read waits through outages and follows moves.
+    /// A missing consumer is created, after waiting for its topic if necessary. The handler gets one message at a time,
+    /// in order. Finished messages are acknowledged together within about a second, and when the read ends, so the last
+    /// ones can be delivered again after a crash. Once it has begun, the read waits through outages and follows moves.
     /// </remarks>
-    /// <param name="cancellationToken">Cancels the read.</param>
-    /// <returns>The messages. The enumeration ends only with an exception, such as a cancellation.</returns>
+    /// <param name="handler">
+    /// Processes a message. If it throws, the read ends with that exception, and the next read repeats the message.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Ends the read, and is passed to the handler. Under a lock, pass <see cref="IHeldLock.Lost"/>.
+    /// </param>
+    /// <returns>A task that ends only with an exception, such as a cancellation.</returns>
     /// <exception cref="OrdoRejectedException">
     /// The consumer or topic was deleted, the fence is stale, or the client already has 400 subscriptions and calls
     /// that wait for messages.
@@ -67,7 +72,10 @@ public interface ITopicConsumer
     /// <exception cref="OrdoUnavailableException">
     /// The read could not begin before the timeout, or the embedded member has stopped.
     /// </exception>
-    IAsyncEnumerable<TopicMessage> ConsumeAsync(CancellationToken cancellationToken = default);
+    Task ConsumeAsync(
+        Func<TopicMessage, CancellationToken, Task> handler,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Reads one page of the messages that the consumer has not acknowledged. This changes nothing.</summary>
     /// <param name="limit">The maximum number of messages, from 1 to 1,000. A page also ends at 256 KiB.</param>
@@ -120,6 +128,7 @@ public interface ITopicConsumer
     /// The copy has the further headers <c>topic</c>, <c>topic-id</c>, <c>offset</c>, <c>published-at</c>,
     /// <c>consumer</c>, <c>attempts</c> and <c>error</c>, each with the prefix <c>ordo-dead-letter-</c>. Like any new
     /// message, it can be rejected with <see cref="OrdoErrorCode.DiskSpaceLow"/>. Nothing is acknowledged in that case.
+    /// Only a reader who may fetch for this consumer gets the header <c>error</c>.
     /// </remarks>
     /// <param name="ackId">The ack ID of the message.</param>
     /// <param name="deadLetterTopic">Another topic, which the user may write to. It is created if necessary.</param>
@@ -140,12 +149,13 @@ public interface ITopicConsumer
     /// <remarks>They arrive before its other messages, with their original offsets, times and headers.</remarks>
     /// <param name="fromOffset">
     /// Where to start in the dead-letter topic, or null for the first dead letter that has not been replayed. An offset
-    /// replaces a replay that is in progress.
+    /// replaces a replay that is in progress, and earlier dead letters wait for a later replay.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The consumer. The task does not wait until it has handled the messages.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// There are no dead letters, the first one was trimmed, or the previous replay has not ended.
+    /// There are no dead letters, the first one was trimmed, the previous replay has not ended, or the offset would
+    /// leave dead letters on both sides of an earlier replay.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>

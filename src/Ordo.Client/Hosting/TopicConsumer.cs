@@ -11,7 +11,8 @@ namespace Ordo.Client.Hosting;
 /// </remarks>
 internal sealed partial class TopicConsumer
 {
-    private const int MaxFetchCount = 100;
+    private const int MaxBatchSize = 100;
+    private const string NextMessage = "the next message";
     private const string CrashError = "The process crashed or lost its lock while it was handling the message.";
 
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
@@ -33,6 +34,12 @@ internal sealed partial class TopicConsumer
     /// reason why the previous process ended.
     /// </summary>
     private bool _hasProgressed;
+
+    /// <summary>
+    /// Starts at 1 in each term and after each failure, and doubles with each batch. If a message crashes the process,
+    /// each restart therefore halves the distance to it. Once it comes first, its attempts are counted.
+    /// </summary>
+    private int _batchSize = 1;
 
     /// <summary>The number of failures of any kind since the consumer was last healthy.</summary>
     private int _failureCount;
@@ -79,7 +86,7 @@ internal sealed partial class TopicConsumer
                 }
                 catch (OrdoException failure) when (!IsTermEnding && !HasLostLock(failure))
                 {
-                    await BackOffAsync(failure, "the next message").ConfigureAwait(false);
+                    await BackOffAsync(failure, NextMessage, failure.Message).ConfigureAwait(false);
                 }
             }
         }
@@ -113,21 +120,20 @@ internal sealed partial class TopicConsumer
             MarkHealthy();
         }
 
-        foreach (var message in page.Messages)
+        if (page.Messages is [var first, ..] && !await TryBeginAttemptAsync(first, attempts).ConfigureAwait(false))
         {
-            if (IsTermEnding || !await TryFinishAsync(message, attempts).ConfigureAwait(false))
-            {
-                return;
-            }
-
-            attempts = default;
-            _hasProgressed = true;
-            MarkHealthy();
+            return;
         }
 
-        if (page is { Messages: [], AckId: { } ackId })
+        if (await RunBatchAsync(page).ConfigureAwait(false) is var (message, failure))
         {
-            await _consumer.AcknowledgeAsync(ackId, _termEnding).ConfigureAwait(false);
+            var earlier = ReferenceEquals(message, page.Messages[0]) ? attempts : default;
+            await HandleFailureAsync(message, earlier, failure).ConfigureAwait(false);
+        }
+        else if (page.Messages.Count > 0)
+        {
+            _batchSize = Math.Min(2 * _batchSize, MaxBatchSize);
+            MarkProgress();
         }
     }
 
@@ -138,7 +144,7 @@ internal sealed partial class TopicConsumer
         {
             // Do not wait at the start or after a failure, so that the progress and the health are updated at once.
             var wait = _hasProgressed && _failureCount == 0 ? FetchWait : TimeSpan.Zero;
-            var page = await _consumer.FetchAsync(MaxFetchCount, wait, after: null, _termEnding).ConfigureAwait(false);
+            var page = await _consumer.FetchAsync(_batchSize, wait, after: null, _termEnding).ConfigureAwait(false);
 
             // If the topic is recreated from now on, a start at its end would skip its first messages.
             _start = TopicStart.Oldest;
@@ -160,42 +166,51 @@ internal sealed partial class TopicConsumer
         }
     }
 
-    /// <summary>Makes one attempt. Returns true if the message was acknowledged or dead-lettered.</summary>
-    private async Task<bool> TryFinishAsync(TopicMessage message, Attempts earlier)
+    /// <summary>Returns false if the handler must not get the first message of a page.</summary>
+    private async Task<bool> TryBeginAttemptAsync(TopicMessage message, Attempts earlier)
     {
+        if (IsTermEnding)
+        {
+            return false;
+        }
+
         // After an ordinary failure, the handler always gets another attempt, because it may have been fixed since.
         if (earlier.Error is null && AreExhausted(earlier))
         {
             await DeadLetterAsync(message, earlier with { Error = CrashError }, failure: null).ConfigureAwait(false);
-            return true;
+            return false;
         }
 
         // A process that dies cannot record its attempt afterward. Recording it in advance costs a write, so do that
         // only while the message is suspected.
-        var attempts = new Attempts(int.CreateSaturating(earlier.Count + 1L), Error: null);
         if (!_hasProgressed)
         {
-            await RecordAsync(message, attempts).ConfigureAwait(false);
+            await RecordAsync(message, earlier.Next(error: null)).ConfigureAwait(false);
         }
 
-        if (await TryHandleAsync(message).ConfigureAwait(false) is not { } failure)
+        return true;
+    }
+
+    /// <summary>Handles and acknowledges messages until one fails. Returns that message, or null.</summary>
+    private async Task<(TopicMessage Message, Exception Failure)?> RunBatchAsync(ConsumerMessagePage page)
+    {
+        (TopicMessage, Exception)? failed = null;
+        var position = page.Messages is [var first, ..] ? $"offset {first.Offset}" : NextMessage;
+        var batch = new MessageBatch(page, ClientClock.Of(_topic), ackId =>
+            WriteAsync(position, token => _consumer.AcknowledgeAsync(ackId, token))
+        );
+        await batch.RunAsync(TryFinishAsync).ConfigureAwait(false);
+        return failed;
+
+        async Task<bool> TryFinishAsync(TopicMessage message)
         {
-            await WriteAsync(message, token => _consumer.AcknowledgeAsync(message.AckId!, token)).ConfigureAwait(false);
-            return true;
-        }
+            if (await TryHandleAsync(message).ConfigureAwait(false) is { } failure)
+            {
+                failed = (message, failure);
+            }
 
-        if (!IsTermEnding)
-        {
-            return await HandleFailureAsync(message, attempts.Count, failure).ConfigureAwait(false);
+            return failed is null;
         }
-
-        if (!_hasProgressed && _held.IsHeld)
-        {
-            // An attempt that a shutdown has canceled does not count.
-            await RecordAsync(message, earlier).ConfigureAwait(false);
-        }
-
-        return false;
     }
 
     /// <summary>Runs the handler in a new scope. Returns its exception, or null if it has succeeded.</summary>
@@ -227,19 +242,32 @@ internal sealed partial class TopicConsumer
             );
     }
 
-    /// <summary>Returns true after dead-lettering the message, or false when it is time to retry it.</summary>
-    private async Task<bool> HandleFailureAsync(TopicMessage message, int attemptCount, Exception failure)
+    /// <summary>Records a failed attempt, and then dead-letters the message or waits until its retry.</summary>
+    private async Task HandleFailureAsync(TopicMessage message, Attempts earlier, Exception failure)
     {
-        var attempts = new Attempts(attemptCount, $"{failure.GetType().Name}: {failure.Message}");
+        if (IsTermEnding)
+        {
+            if (!_hasProgressed && _held.IsHeld)
+            {
+                // An attempt that a shutdown has canceled does not count.
+                await RecordAsync(message, earlier).ConfigureAwait(false);
+            }
+
+            return;
+        }
+
+        _batchSize = 1;
+        var type = failure.GetType().Name;
+        var attempts = earlier.Next($"{type}: {failure.Message}");
         await RecordAsync(message, attempts).ConfigureAwait(false);
         if (AreExhausted(attempts))
         {
             await DeadLetterAsync(message, attempts, failure).ConfigureAwait(false);
-            return true;
+            return;
         }
 
-        await BackOffAsync(failure, $"offset {message.Offset}").ConfigureAwait(false);
-        return false;
+        // Anyone may be able to read the health check, so it omits the text of the application's exception.
+        await BackOffAsync(failure, $"offset {message.Offset}", $"The handler threw {type}.").ConfigureAwait(false);
     }
 
     private bool AreExhausted(Attempts attempts) =>
@@ -250,17 +278,18 @@ internal sealed partial class TopicConsumer
         var (topic, error) = (Options.DeadLetterTopic!, attempts.Error!);
         await _consumer.DeadLetterAsync(message.AckId!, topic, attempts.Count, error, _held.Lost).ConfigureAwait(false);
         LogDeadLettered(failure, message.Offset, _topic.Name, _consumer.Name, topic, error);
+        MarkProgress();
     }
 
     private Task RecordAsync(TopicMessage message, Attempts attempts) =>
-        WriteAsync(message, token =>
+        WriteAsync($"offset {message.Offset}", token =>
             _consumer.RecordAttemptsAsync(message.AckId!, attempts.Count, attempts.Error, token)
         );
 
     /// <summary>
     /// Retries a write during an outage or while the permission is missing, so that the message is not handled again.
     /// </summary>
-    private async Task WriteAsync(TopicMessage message, Func<CancellationToken, Task> write)
+    private async Task WriteAsync(string position, Func<CancellationToken, Task> write)
     {
         while (true)
         {
@@ -273,10 +302,16 @@ internal sealed partial class TopicConsumer
             catch (OrdoException failure) when (CanWriteLater(failure) && !IsTermEnding)
             {
                 // A shutdown ends the delay early, and the loop makes one last attempt.
-                await BackOffAsync(failure, $"offset {message.Offset}")
+                await BackOffAsync(failure, position, failure.Message)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
+    }
+
+    private void MarkProgress()
+    {
+        _hasProgressed = true;
+        MarkHealthy();
     }
 
     private void MarkHealthy()
@@ -286,7 +321,8 @@ internal sealed partial class TopicConsumer
     }
 
     /// <summary>Reports a failure, and waits before the retry.</summary>
-    private Task BackOffAsync(Exception failure, string position)
+    /// <param name="reason">What the health check says about the failure.</param>
+    private Task BackOffAsync(Exception failure, string position, string reason)
     {
         var delay = RetryPolicy.ComputeBackoff(
             Options.RetryDelay,
@@ -294,7 +330,7 @@ internal sealed partial class TopicConsumer
             _failureCount++,
             Random.Shared
         );
-        _health.ReportFailure(_registration, position, failure);
+        _health.ReportFailure(_registration, position, reason);
         LogRetrying(failure, position, _topic.Name, _consumer.Name, delay.TotalSeconds);
         return Task.Delay(delay, ClientClock.Of(_topic), _termEnding);
     }
@@ -328,5 +364,8 @@ internal sealed partial class TopicConsumer
     private partial void LogMoved(string consumer, string topic);
 
     /// <param name="Error">Why the last attempt failed, or null if it has not ended.</param>
-    private readonly record struct Attempts(int Count, string? Error);
+    private readonly record struct Attempts(int Count, string? Error)
+    {
+        public Attempts Next(string? error) => new(int.CreateSaturating(Count + 1L), error);
+    }
 }

@@ -10,9 +10,9 @@ internal sealed class TopicConsumerHealthCheck : IHealthCheck
 
     private readonly ConcurrentDictionary<TopicConsumerRegistration, string> _failures = new();
 
-    public void ReportFailure(TopicConsumerRegistration consumer, string position, Exception failure) =>
+    public void ReportFailure(TopicConsumerRegistration consumer, string position, string reason) =>
         _failures[consumer] =
-            $"The consumer '{consumer.Name}' of '{consumer.Topic}' is blocked at {position}: {failure.Message}";
+            $"The consumer '{consumer.Name}' of '{consumer.Topic}' is blocked at {position}: {reason}";
 
     public void ClearFailure(TopicConsumerRegistration consumer) => _failures.TryRemove(consumer, out _);
 

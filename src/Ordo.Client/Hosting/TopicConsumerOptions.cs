@@ -28,7 +28,7 @@ public sealed record TopicConsumerOptions
     /// </summary>
     /// <remarks>
     /// The cluster stores the count. An attempt also fails if the process dies or loses the lock during it. The first
-    /// such attempt can go uncounted.
+    /// few such attempts can go uncounted, until the messages before it in its batch are acknowledged.
     /// </remarks>
     public int DeadLetterAfterAttempts { get; init; } = 5;
 }

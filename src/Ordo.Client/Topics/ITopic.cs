@@ -11,10 +11,10 @@ namespace Ordo.Client;
 /// <code>
 /// ITopic orders = client.GetTopic("orders");
 /// await orders.PublishAsync("Order 42 was placed.", idempotencyKey: "order-42");
-/// await foreach (TopicMessage message in orders.GetConsumer("billing").ConsumeAsync(cancellationToken))
-/// {
-///     Console.WriteLine($"{message.Offset}: {message.Text}");
-/// }
+/// await orders.GetConsumer("billing").ConsumeAsync(
+///     (message, token) => File.AppendAllTextAsync("orders.txt", message.Text, token),
+///     cancellationToken
+/// );
 /// </code>
 /// </example>
 public interface ITopic

@@ -90,17 +90,16 @@ internal static class ReadmeSamples
 
     public static async Task ReadAsConsumerAsync(
         ITopic prices,
-        Func<TopicMessage, Task> processMessage,
+        Func<TopicMessage, CancellationToken, Task> processMessage,
         CancellationToken cancellationToken
     )
     {
         #region Consumers
         // Resumes at the offset that the cluster has stored for this consumer.
-        await foreach (var message in prices.GetConsumer("billing").ConsumeAsync(cancellationToken))
-        {
-            // Requesting the next message acknowledges this one. After a crash, recent messages may be repeated.
-            await processMessage(message);
-        }
+        var billing = prices.GetConsumer("billing");
+
+        // A message is acknowledged once the handler has returned. After a crash, recent messages may be repeated.
+        await billing.ConsumeAsync((message, token) => processMessage(message, token), cancellationToken);
         #endregion
     }
 

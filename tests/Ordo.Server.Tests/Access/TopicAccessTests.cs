@@ -118,10 +118,55 @@ public sealed class TopicAccessTests : IAsyncLifetime
         var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");
 
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.GetConsumer("billing2").ConsumeAsync(TestToken).Take(2).CountAsync(TestToken)
+            await topic.GetConsumer("billing2").ConsumeAsync((_, _) => Task.CompletedTask, TestToken)
         );
 
         Assert.Equal(OrdoErrorCode.Forbidden, rejection.ErrorCode);
+    }
+
+    [Theory]
+    [InlineData("orders/billing", true)]
+    [InlineData("orders/billing2", false)]
+    public async Task Only_those_who_may_operate_a_consumer_see_its_errors(string permission, bool isVisible)
+    {
+        // The first message fails twice: in its topic, and again in a consumer of the dead-letter topic.
+        var admin = _cluster.CreateClient(1, "token-of-root");
+        await FailAsync("orders", deadLetterTopic: "orders.dead");
+        await FailAsync("orders.dead", deadLetterTopic: "orders.twice");
+        var billing = admin.GetTopic("orders").GetConsumer("billing");
+        var next = (await billing.FetchAsync(cancellationToken: TestToken)).Messages[0];
+        await billing.RecordAttemptsAsync(next.AckId!, 2, "secret of orders", TestToken);
+        var grants = $"read=orders&write={permission}&write=orders.dead/audit";
+        AssertOk(await _api.PatchAsync($"/v1/users/app?{grants}", "", _admin));
+
+        var app = _cluster.CreateClient(1, "token-of-app");
+        var (orders, dead) = (app.GetTopic("orders"), app.GetTopic("orders.dead"));
+        await dead.GetConsumer("audit").CreateAsync(cancellationToken: TestToken);
+        var twice = (await app.GetTopic("orders.twice").ReadAsync(cancellationToken: TestToken)).Messages[0];
+        TopicMessage[] letters =
+        [
+            (await dead.ReadAsync(cancellationToken: TestToken)).Messages[0],
+            await dead.WatchAsync(cancellationToken: TestToken).FirstAsync(TestToken),
+            (await dead.GetConsumer("audit").FetchAsync(cancellationToken: TestToken)).Messages[0],
+        ];
+        string?[] errors =
+        [
+            (await orders.GetConsumer("billing").GetAsync(TestToken))!.ErrorMessage,
+            (await orders.ListConsumersAsync(TestToken).FirstAsync(TestToken)).ErrorMessage,
+            twice.Headers.GetValueOrDefault("ordo-dead-letter-previous-error"),
+            .. letters.Select(letter => letter.Headers.GetValueOrDefault("ordo-dead-letter-error")),
+        ];
+
+        Assert.All(errors, error => Assert.Equal(isVisible ? "secret of orders" : null, error));
+        Assert.False(twice.Headers.ContainsKey("ordo-dead-letter-error"));
+
+        async Task FailAsync(string topic, string deadLetterTopic)
+        {
+            var consumer = admin.GetTopic(topic).GetConsumer("billing");
+            await consumer.CreateAsync(cancellationToken: TestToken);
+            var message = (await consumer.FetchAsync(cancellationToken: TestToken)).Messages[0];
+            await consumer.DeadLetterAsync(message.AckId!, deadLetterTopic, 1, $"secret of {topic}", TestToken);
+        }
     }
 
     [Fact]

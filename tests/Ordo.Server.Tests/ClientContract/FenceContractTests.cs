@@ -116,7 +116,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(audit.RecordAttemptsAsync(message.AckId!, 1, "Failed.", Cancellation));
         await AssertStaleAsync(audit.DeadLetterAsync(message.AckId!, "dead", 1, "Failed.", Cancellation));
         await AssertStaleAsync(audit.ReplayAsync(cancellationToken: Cancellation));
-        await AssertStaleAsync(audit.ConsumeAsync(Cancellation).ToListAsync(Cancellation).AsTask());
+        await AssertStaleAsync(audit.ConsumeAsync((_, _) => Task.CompletedTask, Cancellation));
         await AssertStaleAsync(audit.DeleteAsync(Cancellation));
         await AssertStaleAsync(fenced.DeleteAsync(Cancellation));
 

@@ -65,12 +65,12 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
         );
         await topic.PublishAsync(WithHeader(value) with { Data = new byte[1_000_000] }, cancellationToken: TestToken);
         var consumer = topic.GetConsumer("c");
-        var message = await consumer.ConsumeAsync(TestToken).FirstAsync(TestToken);
+        var message = Assert.Single(await consumer.FailAtMessageAsync(1));
 
         await consumer.DeadLetterAsync(message.AckId!, "dead", 1, new string('é', 100_000), TestToken);
         await consumer.ReplayAsync(cancellationToken: TestToken);
 
-        var replayed = await consumer.ConsumeAsync(TestToken).FirstAsync(TestToken);
+        var replayed = Assert.Single(await consumer.FailAtMessageAsync(1));
         Assert.Equal(value, Assert.Single(replayed.Headers).Value);
     }
 

@@ -186,7 +186,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             cancellationToken: TestCancellationToken
         );
         Assert.Equal("1 2 3", await ReadAsConsumerAndJoinValuesAsync(topic, 3));
-        // Message 3 is delivered again, because a message is acknowledged only when the next one is requested.
+        // Message 3 is delivered again, because its handler has failed.
         Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2));
         var info = await topic.ListConsumersAsync(TestCancellationToken).SingleAsync(TestCancellationToken);
         Assert.Equal(("billing", 4, 2), (info.Name, info.NextOffset, info.Lag));
@@ -229,10 +229,13 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     public async Task Following_a_topic_that_does_not_exist_yet_waits_for_it(Transport transport, bool isConsumer)
     {
         var topic = clients.GetClient(transport).GetTopic($"later-{transport}-{isConsumer}");
-        var messages = isConsumer
-            ? topic.GetConsumer("billing").ConsumeAsync(TestCancellationToken)
-            : topic.WatchAsync(1, cancellationToken: TestCancellationToken);
-        var first = messages.FirstAsync(TestCancellationToken).AsTask();
+        var reading = isConsumer
+            ? topic.GetConsumer("billing").FailAtMessageAsync(1)
+            : topic
+                .WatchAsync(1, cancellationToken: TestCancellationToken)
+                .Take(1)
+                .ToListAsync(TestCancellationToken)
+                .AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
             // The waiting reader must not create the topic.
@@ -240,7 +243,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         }
 
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
-        Assert.Equal("one", (await first).Text);
+        Assert.Equal("one", Assert.Single(await reading).Text);
     }
 
     [Theory]
@@ -317,16 +320,11 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
     }
 
-    private static async Task<string> ReadAsConsumerAndJoinValuesAsync(ITopic topic, int count) =>
-        string.Join(
-            ' ',
-            await topic
-                .GetConsumer("billing")
-                .ConsumeAsync(TestCancellationToken)
-                .Take(count)
-                .Select(message => BitConverter.ToInt32(message.Data.Span))
-                .ToListAsync(TestCancellationToken)
-        );
+    private static async Task<string> ReadAsConsumerAndJoinValuesAsync(ITopic topic, int count)
+    {
+        var messages = await topic.GetConsumer("billing").FailAtMessageAsync(count);
+        return string.Join(' ', messages.Select(message => BitConverter.ToInt32(message.Data.Span)));
+    }
 
     private static async Task<TopicMessage> ReadNextMessageAsync(IAsyncEnumerator<TopicMessage> messages)
     {

@@ -92,15 +92,24 @@ public sealed class ClientLimitTests : IAsyncLifetime
         await using var client = _cluster.CreateClient(1);
         var news = client.GetTopic("news");
         await news.PublishAsync("first");
-        await using var messages = news.GetConsumer("billing").ConsumeAsync().GetAsyncEnumerator();
-        Assert.True(await messages.MoveNextAsync());
+        List<Task> subscriptions = [];
 
-        var subscriptions = FillAllSlots(news, new TopicCursor(2));
+        var consuming = news.GetConsumer("billing").ConsumeAsync(HandleAsync);
 
-        Assert.True(subscriptions[^1].IsFaulted);
-        await news.PublishAsync("second");
-        Assert.True(await messages.MoveNextAsync());
+        await Assert.ThrowsAsync<EndOfStreamException>(() => consuming);
         await Task.WhenAll(subscriptions[..^1]);
+
+        async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
+        {
+            if (message.Offset == 2)
+            {
+                throw new EndOfStreamException();
+            }
+
+            subscriptions.AddRange(FillAllSlots(news, new TopicCursor(2)));
+            Assert.True(subscriptions[^1].IsFaulted);
+            await news.PublishAsync("second", cancellationToken: cancellationToken);
+        }
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class FailoverTests : IAsyncLifetime
         ["subscription"] = client => client.GetTopic("news").WatchAsync(new TopicCursor(2)).FirstAsync().AsTask(),
         ["subscription with a backlog"] = async client =>
             Assert.Equal(2, (await client.GetTopic("news").WatchAsync().ElementAtAsync(1)).Offset),
-        ["consumer"] = client => client.GetTopic("empty").GetConsumer("billing").ConsumeAsync().FirstAsync().AsTask(),
+        ["consumer"] = client => client.GetTopic("empty").GetConsumer("billing").FailAtMessageAsync(1),
         ["page"] = client => client.GetTopic("empty").ReadAsync(wait: TimeSpan.FromMinutes(5)),
         ["lock"] = client => client.GetLock("job", LongLease).AcquireAsync(),
         ["lock observer"] = client => client.GetLock("job").WatchAsync().ElementAtAsync(1).AsTask(),

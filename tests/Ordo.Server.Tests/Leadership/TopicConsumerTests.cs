@@ -7,7 +7,7 @@ using Ordo.Testing;
 
 namespace Ordo.Server.Tests.Leadership;
 
-/// <summary>Tests <c>AddOrdoConsumer</c>.</summary>
+/// <summary>Tests <c>AddOrdoConsumer</c>, and <c>ConsumeAsync</c>, with which it shares its batches.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class TopicConsumerTests : IAsyncLifetime
 {
@@ -390,6 +390,98 @@ public sealed class TopicConsumerTests : IAsyncLifetime
 
         blocked.Succeed();
         await WaitForOffsetAsync(2);
+    }
+
+    [Fact]
+    public async Task Backlog_is_acknowledged_in_batches()
+    {
+        const int Count = 500;
+        NewMessage[] backlog = [.. Enumerable.Repeat(new NewMessage("a"u8.ToArray()), Count)];
+        await Orders.PublishAsync(backlog, cancellationToken: TestToken);
+        await StartConsumerAsync();
+
+        HashSet<long> storedOffsets = [];
+        for (var i = 0; i < Count; i++)
+        {
+            var delivery = await ExpectAsync("a");
+            storedOffsets.Add((await Billing.GetAsync(TestToken))!.NextOffset);
+            delivery.Succeed();
+        }
+
+        await WaitForOffsetAsync(Count + 1);
+        Assert.InRange(storedOffsets.Count, 1, Count / 5);
+    }
+
+    [Fact]
+    public async Task Failure_within_a_batch_counts_for_its_own_message_and_repeats_no_other()
+    {
+        await PublishAsync("a", "b", "c", "d");
+        var host = await StartConsumerAsync(WithDeadLetters);
+        (await ExpectAsync("a")).Succeed();
+        (await ExpectAsync("b")).Succeed();
+
+        await FailAsync("c", times: 1);
+
+        var retry = await ExpectAsync("c");
+        Assert.True(await Billing.GetAsync(TestToken) is { NextOffset: 3, Attempts: 1 });
+        var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestToken);
+        Assert.EndsWith("threw IOException.", report.Entries["ordo-consumers"].Description, StringComparison.Ordinal);
+        retry.Fail();
+        await ExpectAsync("d");
+        Assert.Equal("c", (await GetDeadLetterAsync()).Text);
+    }
+
+    [Fact]
+    public async Task Message_that_keeps_ending_the_term_within_a_batch_is_the_only_dead_letter()
+    {
+        await PublishAsync("a", "b", "poison", "last");
+        await StartConsumerAsync(WithDeadLetters);
+
+        for (var delivery = await _deliveries.NextAsync(); delivery.Message.Text != "last"; )
+        {
+            if (delivery.Message.Text == "poison")
+            {
+                await _harness.Member.LoseLockAsync(LockName);
+            }
+            else
+            {
+                delivery.Succeed();
+            }
+
+            delivery = await _deliveries.NextAsync();
+        }
+
+        Assert.Equal("poison", (await GetDeadLetterAsync()).Text);
+    }
+
+    [Fact]
+    public async Task Slow_handler_does_not_hold_back_finished_messages_and_a_canceled_one_is_not_acknowledged()
+    {
+        await PublishAsync("a", "b", "c");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestToken);
+        var consuming = Billing.ConsumeAsync(
+            (message, token) => message.Text == "a" ? Task.CompletedTask : Task.Delay(Timeout.Infinite, token),
+            stop.Token
+        );
+
+        await WaitForOffsetAsync(2);
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => consuming);
+        Assert.Equal(2, (await Billing.GetAsync(TestToken))!.NextOffset);
+    }
+
+    [Fact]
+    public async Task Handler_that_returns_after_a_cancellation_is_the_last_and_is_acknowledged()
+    {
+        await PublishAsync("a", "b");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestToken);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            Billing.ConsumeAsync((_, _) => stop.CancelAsync(), stop.Token)
+        );
+
+        Assert.Equal(2, (await Billing.GetAsync(TestToken))!.NextOffset);
     }
 
     [Fact]

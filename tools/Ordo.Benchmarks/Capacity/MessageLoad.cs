@@ -41,12 +41,42 @@ internal sealed class MessageLoad(ITopic topic, int messageBytes, CancellationTo
         }
     }
 
+    /// <summary>Checks all retained messages. Returns the bytes read.</summary>
+    public Task<long> VerifyAllAsync() =>
+        VerifyWhileAsync(
+            async (handle, token) =>
+            {
+                await foreach (var message in topic.WatchAsync(cancellationToken: token))
+                {
+                    await handle(message, token);
+                    token.ThrowIfCancellationRequested();
+                }
+            },
+            () => true
+        );
+
     /// <summary>Checks all retained messages, or stops when a condition is false. Returns the bytes read.</summary>
-    public async Task<long> VerifyWhileAsync(IAsyncEnumerable<TopicMessage> messages, Func<bool> condition)
+    /// <param name="read">Passes each message to a handler, until it is canceled.</param>
+    public async Task<long> VerifyWhileAsync(
+        Func<Func<TopicMessage, CancellationToken, Task>, CancellationToken, Task> read,
+        Func<bool> condition
+    )
     {
         var firstOffset = (await topic.GetAsync(cancellationToken: stop))!.FirstOffset;
         var offset = firstOffset;
-        await foreach (var message in messages.WithCancellation(stop))
+        using var done = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        try
+        {
+            await read(VerifyAsync, done.Token);
+        }
+        catch (OperationCanceledException) when (done.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            // The handler has ended the read.
+        }
+
+        return (offset - firstOffset) * messageBytes;
+
+        Task VerifyAsync(TopicMessage message, CancellationToken token)
         {
             var expected = Generate(_firstSeeds[(offset - 1) / _batchSize] + ((offset - 1) % _batchSize));
             if (message.Offset != offset || !message.Data.Span.SequenceEqual(expected.Span))
@@ -55,13 +85,10 @@ internal sealed class MessageLoad(ITopic topic, int messageBytes, CancellationTo
             }
 
             offset++;
-            if (offset > _firstSeeds.LongLength * _batchSize || !condition())
-            {
-                break;
-            }
+            return offset > _firstSeeds.LongLength * _batchSize || !condition()
+                ? done.CancelAsync()
+                : Task.CompletedTask;
         }
-
-        return (offset - firstOffset) * messageBytes;
     }
 
     /// <summary>Returns a part of the output of SplitMix64. The parts of different seeds do not overlap.</summary>

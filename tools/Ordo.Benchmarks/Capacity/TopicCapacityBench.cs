@@ -119,9 +119,7 @@ internal sealed record TopicCapacityBench(
         var third = (info.LastOffset - info.FirstOffset) / 3;
         var time = (await ReadOneAsync(info.LastOffset - third)).Messages[0].PublishedAt;
 
-        var (bytes, seconds) = await MeasureColdAsync(cluster, () =>
-            load.VerifyWhileAsync(topic.WatchAsync(cancellationToken: stop), () => true)
-        );
+        var (bytes, seconds) = await MeasureColdAsync(cluster, () => load.VerifyAllAsync());
         var (fileBytes, fileSeconds) = await MeasureColdAsync(cluster, () => cluster.ReadSnapshotFilesAsync(stop));
         Console.Out.WriteLine(
             $"All {bytes / MessageBytes:N0} retained messages are correct. Cold read: {bytes / Mebibyte} MiB at "
@@ -182,7 +180,7 @@ internal sealed record TopicCapacityBench(
             {
                 // Each new consumer starts with the oldest message.
                 var consumer = topic.GetConsumer($"{Guid.NewGuid()}");
-                bytes += await load.VerifyWhileAsync(consumer.ConsumeAsync(stop), condition);
+                bytes += await load.VerifyWhileAsync(consumer.ConsumeAsync, condition);
             }
 
             return bytes;
