@@ -20,7 +20,7 @@ public sealed class BadInputTests(SharedMember shared)
     [InlineData("host:port", "next", "invoices", "--server", "nowhere")]
     [InlineData("is a directory", "serve", "--config", "/")]
     [InlineData("needs --yes. Nothing was deleted", "seq", "rm", "invoices")]
-    [InlineData("needs --yes. Nothing was deleted", "topic", "rm", "news")]
+    [InlineData("Unexpected argument 'now'", "consumer", "fetch", "news", "mailer", "now")]
     [InlineData("--last cannot be combined with --oldest", "topic", "read", "news", "--last", "1", "--oldest")]
     [InlineData("not 'yesterday'", "topic", "read", "news", "--since", "yesterday")]
     [InlineData("--topic-id requires --offset", "topic", "read", "news", "--topic-id", "1")]

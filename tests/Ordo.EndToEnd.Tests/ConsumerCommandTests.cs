@@ -13,17 +13,46 @@ public sealed class ConsumerCommandTests(SharedMember shared)
     {
         await PublishAsync(50);
         await RunAsync($"consumer create {_topic} mailer");
-        var cluster = await shared.GetClusterAsync();
 
-        var head = await TestChildProcess.RunAsync(
-            cluster.WorkingDirectory,
-            "sh",
-            ["-c", $"\"$0\" consumer fetch {_topic} mailer | head -1", Repository.OrdoExecutablePath],
-            cluster.ClientEnvironmentVariables
-        );
+        var head = await RunInShellAsync($"consumer fetch {_topic} mailer | head -1");
 
         Assert.Equal(Lines(1, 1), head.AssertSuccess());
+        (await TryRunAsync($"consumer fetch {_topic} mailer --ack")).AssertFailedWithOneErrorLine(2, "to a pipe");
         Assert.Equal(Lines(1, 50), await FetchAsync());
+    }
+
+    [Fact]
+    public async Task Fetch_with_a_command_acknowledges_the_messages_for_which_it_succeeds()
+    {
+        await PublishAsync(4);
+        await RunAsync($"consumer create {_topic} mailer");
+
+        var failed = await RunInShellAsync($"consumer fetch {_topic} mailer -- grep -v 3");
+        var rest = await RunInShellAsync($"consumer fetch {_topic} mailer -- sh -c 'echo $ORDO_OFFSET'");
+
+        Assert.Equal((1, "1 2"), (failed.ExitCode, string.Join(' ', failed.OutputLines)));
+        Assert.Equal(["3", "4"], rest.AssertSuccess());
+        Assert.Empty(await FetchAsync());
+    }
+
+    [Theory]
+    [InlineData("topic trim TOPIC --before 3", "'mailer' (2 unread messages)")]
+    [InlineData("topic update TOPIC --max-messages 2", "'mailer' (1 unread message)")]
+    [InlineData("topic update TOPIC --max-bytes 1", "'mailer' (2 unread messages)")]
+    [InlineData("topic update TOPIC --max-age 1d", "even unread ones")]
+    [InlineData("topic delete TOPIC", "'mailer' (3 unread messages)")]
+    [InlineData("consumer update TOPIC mailer --last 1", "will skip 2 unread messages")]
+    [InlineData("consumer delete TOPIC mailer", "which has 3 unread messages")]
+    public async Task Discarding_unread_messages_needs_confirmation(string pattern, string effect)
+    {
+        await PublishAsync(3);
+        await RunAsync($"consumer create {_topic} mailer");
+        var command = pattern.Replace("TOPIC", _topic, StringComparison.Ordinal);
+
+        (await TryRunAsync(command)).AssertFailedWithOneErrorLine(2, effect, "needs --yes");
+
+        Assert.Equal(Lines(1, 3), await FetchAsync());
+        await RunAsync($"{command} --yes");
     }
 
     [Fact]
@@ -33,8 +62,8 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         await RunAsync($"consumer create {_topic} mailer");
 
         Assert.Equal(Lines(1, 2500), await FetchAsync());
-        Assert.Equal(Lines(1, 1200), await FetchAsync("--ack --limit 1200"));
-        Assert.Equal(Lines(1201, 2500), await FetchAsync("--ack"));
+        Assert.Equal(Lines(1, 1200), await FetchToFileAsync("--ack --limit 1200"));
+        Assert.Equal(Lines(1201, 2500), await FetchToFileAsync("--ack"));
         Assert.Empty(await FetchAsync());
     }
 
@@ -67,7 +96,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
             Assert.Matches($@"{_topic} +mailer +3 +1 +\w+ +0 +behind", string.Join('\n', await RunAsync(command)));
         }
 
-        Assert.Equal(["deleted mailer"], await RunAsync($"consumer delete {_topic} mailer"));
+        Assert.Equal(["deleted mailer"], await RunAsync($"consumer delete {_topic} mailer --yes"));
         await AssertFailsAsync($"consumer fetch {_topic} mailer", "no consumer 'mailer'");
         await AssertFailsAsync($"consumer get {_topic} mailer", "no consumer 'mailer'");
         await AssertFailsAsync($"consumer delete {_topic} mailer", "no consumer 'mailer'");
@@ -78,7 +107,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
     {
         await PublishAsync(3);
         await RunAsync($"consumer create {_topic} mailer");
-        await RunAsync($"topic trim {_topic} --before 3");
+        await RunAsync($"topic trim {_topic} --before 3 --yes");
 
         await AssertDetailsAsync("state: blocked", "trimmed: 2");
         await AssertFailsAsync($"consumer fetch {_topic} mailer", "offsets 1 to 2 were trimmed");
@@ -102,14 +131,16 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         }
 
         await AssertDetailsAsync("next offset: 3", "dead letters: 2", $"dead-letter topic: {_topic}.dead");
+        var trim = await TryRunAsync($"topic trim {_topic}.dead --before 2");
+        trim.AssertFailedWithOneErrorLine(2, $"'mailer' of '{_topic}' (up to 2 dead letters)");
         await RunAsync($"consumer replay {_topic} mailer");
         Assert.Equal(Lines(1, 3), await FetchAsync());
-        Assert.Equal(Lines(1, 3), await FetchAsync("--ack"));
+        Assert.Equal(Lines(1, 3), await FetchToFileAsync("--ack"));
         Assert.Empty(await RunAsync($"consumer fetch {_topic} audit"));
 
         await AssertFailsAsync($"consumer replay {_topic} mailer", "no dead letters");
         await RunAsync($"consumer replay {_topic} mailer --from-offset 2");
-        Assert.Equal(Lines(2, 2), await FetchAsync("--ack"));
+        Assert.Equal(Lines(2, 2), await FetchToFileAsync("--ack"));
     }
 
     /// <summary>Returns what a fetch prints for a range of offsets. The text of each message is its offset.</summary>
@@ -125,6 +156,20 @@ public sealed class ConsumerCommandTests(SharedMember shared)
 
     private Task<IReadOnlyList<string>> FetchAsync(string options = "") =>
         RunAsync($"consumer fetch {_topic} mailer {options}");
+
+    private async Task<IReadOnlyList<string>> FetchToFileAsync(string options) =>
+        (await RunInShellAsync($"consumer fetch {_topic} mailer {options} > {_topic} && cat {_topic}")).AssertSuccess();
+
+    private async Task<ProcessResult> RunInShellAsync(string command)
+    {
+        var cluster = await shared.GetClusterAsync();
+        return await TestChildProcess.RunAsync(
+            cluster.WorkingDirectory,
+            "sh",
+            ["-c", $"\"$0\" {command}", Repository.OrdoExecutablePath],
+            cluster.ClientEnvironmentVariables
+        );
+    }
 
     private async Task<string[]> FetchAckIdsAsync() =>
         [.. (await FetchAsync("--json")).Select(line => (string)JsonNode.Parse(line)!["ackId"]!)];

@@ -32,7 +32,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("topic trim events --before 5")]
+    [InlineData("topic trim events --before 5 --yes")]
     [InlineData("topic delete events --yes")]
     public async Task Messages_can_be_freed(string command)
     {
@@ -145,7 +145,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         Assert.Contains("maximum count", error, StringComparison.Ordinal);
         Assert.Contains("'ordo consumer delete TOPIC NAME'", error, StringComparison.Ordinal);
 
-        await RunAsync("consumer delete events consumer-0");
+        await RunAsync("consumer delete events consumer-0 --yes");
 
         await AssertAcceptedAsync(CreateConsumerAsync);
 

@@ -63,7 +63,8 @@ public sealed class TopicCommandTests(SharedMember shared)
             "--key-retention",
             "36h",
             "--max-messages",
-            "1"
+            "1",
+            "--yes"
         );
         Assert.Equal(
             ["max messages: 1", "max bytes: none", "max age: 7d", "key retention: 36h", "consumers: 0"],
@@ -86,7 +87,7 @@ public sealed class TopicCommandTests(SharedMember shared)
         (await cluster.RunOrdoWithInputAsync("a\nb\nc", "topic", "publish", topic)).AssertSuccess();
         Assert.Equal(
             [$"{topic} starts at offset 3"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "trim", topic, "--before", "3")
+            await cluster.RunOrdoAndGetOutputAsync("topic", "trim", topic, "--before", "3", "--yes")
         );
         (await cluster.RunOrdoAsync("topic", "trim", topic)).AssertFailedWithOneErrorLine(2, "--before");
         Assert.Equal(["3\tc"], await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic));

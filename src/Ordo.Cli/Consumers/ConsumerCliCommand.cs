@@ -48,10 +48,7 @@ internal static class ConsumerCliCommand
             using var client = await parsed.ConnectAsync();
             var consumers = parsed.GetValue(topic) is { } name
                 ? client.GetTopic(name).ListConsumersAsync()
-                : client
-                    .ListTopicsAsync()
-                    .Where(info => info.ConsumerCount > 0)
-                    .SelectMany(info => client.GetTopic(info.Name).ListConsumersAsync());
+                : ConsumerLosses.ListAllAsync(client);
             ConsumerPrinter.PrintList(parsed, await consumers.ToListAsync());
         });
         return command;
@@ -96,14 +93,14 @@ internal static class ConsumerCliCommand
     {
         var command = new CliCommand(
             "update",
-            "Moves a consumer, so that it skips or repeats messages. The consumer can be running.",
+            "Moves a consumer, which can be running. Skipping unread messages needs confirmation.",
             "ordo consumer update orders billing --offset 17",
             "ordo consumer update orders billing --since 2h"
         );
         var start = new StartOptions(command, isRequired: true);
-        return SetConsumerAction(command, async (parsed, consumer) =>
+        return SetConfirmedAction(command, async (parsed, consumer, current, confirmations) =>
         {
-            var info = await consumer.UpdateAsync(start.Parse(parsed));
+            var info = await consumer.UpdateAsync(await confirmations.ConfirmMoveAsync(current, start.Parse(parsed)));
             Print(parsed, info, $"{info.Name} continues at offset {info.NextOffset}");
         });
     }
@@ -113,32 +110,61 @@ internal static class ConsumerCliCommand
         var topicName = CreateTopicArgument("The topic.");
         var name = NameArgument.ForConsumer("The consumer.");
         var limit = TopicReadCommands.CreateLimitOption();
-        var acknowledge = new Option<bool>("--ack")
+        var handler = new Argument<string[]>("command")
         {
             Description =
-                "Acknowledge the messages once they are written to standard output, even if no program reads them. "
-                + "To get only some, use --limit instead of 'head'.",
+                "After --, a program to run for each message. It gets the data, or with --json the whole message, on "
+                + $"standard input, and the variables {MessageCommand.OffsetVariable} and "
+                + $"{MessageCommand.TopicIdVariable}. Exit code 0 acknowledges the message, and any other ends ordo.",
+            HelpName = "COMMAND",
+        };
+        var acknowledge = new Option<bool>("--ack")
+        {
+            Description = "Acknowledge the messages once they are written to a file or a terminal, but not to a pipe.",
         };
         var fence = new FenceOption();
         var command = new CliCommand(
             commandName,
-            $"{description} To acknowledge them, use --ack or 'ordo consumer acknowledge'.",
-            $"ordo consumer {commandName} orders billing --limit 1 --ack"
+            $"{description} To process and acknowledge them, add a command.",
+            $"ordo consumer {commandName} orders billing --limit 1 --ack",
+            $"ordo consumer {commandName} orders billing -- ./bill.sh"
         )
         {
             topicName,
             name,
+            handler,
             limit,
             acknowledge,
             fence,
         };
-        command.RequireFor(acknowledge, fence);
+        command.Validators.Add(result =>
+        {
+            var acknowledges = result.GetValue(acknowledge) || result.GetResult(handler) is { Tokens.Count: > 0 };
+            if (!acknowledges && result.GetResult(fence) is { Implicit: false })
+            {
+                result.AddError("--fence requires --ack or a command");
+            }
+        });
         command.SetAction(async parsed =>
         {
+            var program = MessageCommand.Parse(parsed, handler);
+            if (program is null && parsed.GetValue(acknowledge) && StandardOutput.IsPipe())
+            {
+                throw CommandException.Usage(
+                    "--ack cannot write to a pipe, because its reader may never process the messages. Use "
+                        + $"'ordo consumer {commandName} TOPIC NAME -- COMMAND', or redirect the output to a file."
+                );
+            }
+
             using var client = await parsed.ConnectAsync();
             var topic = GetTopic(client, parsed.GetRequiredValue(topicName), parsed.GetValue(fence));
             using var run = new TopicReadRun(parsed, topic, isWatching, parsed.GetValue(limit));
-            await run.FetchAsync(topic.GetConsumer(parsed.GetRequiredValue(name)), parsed.GetValue(acknowledge));
+            var consumer = topic.GetConsumer(parsed.GetRequiredValue(name));
+            await (
+                program is null
+                    ? run.FetchAsync(consumer, parsed.GetValue(acknowledge))
+                    : run.HandleAsync(consumer, program)
+            );
         });
         return command;
     }
@@ -176,7 +202,8 @@ internal static class ConsumerCliCommand
     {
         var from = CliOptions.IntegerOption(
             "--from-offset",
-            "Where to start in the dead-letter topic. Default: the first dead letter that has not been replayed.",
+            "Where to start in the dead-letter topic. Earlier dead letters wait for a later replay. Default: the first "
+                + "that has not been replayed.",
             1,
             long.MaxValue
         );
@@ -203,8 +230,9 @@ internal static class ConsumerCliCommand
             "Deletes a consumer. Stop its application first, which would otherwise start again at the oldest message.",
             "ordo consumer delete orders billing"
         );
-        return SetConsumerAction(command, async (parsed, consumer) =>
+        return SetConfirmedAction(command, async (parsed, consumer, current, confirmations) =>
         {
+            confirmations.ConfirmConsumerDeletion(current);
             if (!await consumer.DeleteAsync())
             {
                 throw NotFound(consumer);
@@ -214,6 +242,26 @@ internal static class ConsumerCliCommand
         });
     }
 
+    /// <summary>Like <see cref="SetConsumerAction"/>, for an action that may discard unread messages.</summary>
+    private static CliCommand SetConfirmedAction(
+        CliCommand command,
+        Func<ParseResult, ITopicConsumer, ConsumerInfo, TopicConfirmations, Task> action
+    )
+    {
+        var (topicName, name) = AddNameArguments(command);
+        var yes = CommonOptions.Yes();
+        command.Add(yes);
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var topic = client.GetTopic(parsed.GetRequiredValue(topicName));
+            var consumer = topic.GetConsumer(parsed.GetRequiredValue(name));
+            var current = await consumer.GetAsync() ?? throw NotFound(consumer);
+            await action(parsed, consumer, current, new TopicConfirmations(client, topic, parsed.GetValue(yes)));
+        });
+        return command;
+    }
+
     /// <summary>Adds the arguments that name a consumer, and runs an action on that consumer.</summary>
     private static CliCommand SetConsumerAction(
         CliCommand command,
@@ -221,10 +269,7 @@ internal static class ConsumerCliCommand
         FenceOption? fence = null
     )
     {
-        var topic = CreateTopicArgument("The topic.");
-        var consumer = NameArgument.ForConsumer("The consumer.");
-        command.Arguments.Insert(0, topic);
-        command.Arguments.Insert(1, consumer);
+        var (topic, consumer) = AddNameArguments(command);
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -236,6 +281,15 @@ internal static class ConsumerCliCommand
             await action(parsed, handle.GetConsumer(parsed.GetRequiredValue(consumer)));
         });
         return command;
+    }
+
+    private static (Argument<string> Topic, Argument<string> Consumer) AddNameArguments(CliCommand command)
+    {
+        var topic = CreateTopicArgument("The topic.");
+        var consumer = NameArgument.ForConsumer("The consumer.");
+        command.Arguments.Insert(0, topic);
+        command.Arguments.Insert(1, consumer);
+        return (topic, consumer);
     }
 
     private static ITopic GetTopic(OrdoClient client, string name, LockFence? fence) =>

@@ -112,10 +112,11 @@ internal static class TopicCommand
             Description = "A limit that no longer applies. Can be repeated.",
         };
         clear.AcceptOnlyFromAmong([.. limits.Keys]);
+        var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "update",
             "Changes the retention or the key retention of a topic. Settings that you omit stay the same. "
-                + "If you lower a limit, the oldest messages may be trimmed immediately.",
+                + "A new or lower limit can trim unread messages, so it needs confirmation.",
             "ordo topic update events --max-age 2h",
             "ordo topic update events --clear max-messages"
         )
@@ -125,6 +126,7 @@ internal static class TopicCommand
         };
         command.RequireOneOf([.. retention.All, clear]);
         Array.ForEach(retention.All, command.Add);
+        command.Add(yes);
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -134,7 +136,10 @@ internal static class TopicCommand
                 KeyRetention = parsed.GetValue(retention.KeyRetention),
                 Clear = [.. (parsed.GetValue(clear) ?? []).Select(limit => limits[limit])],
             };
-            var topic = await client.GetTopic(parsed.GetRequiredValue(name)).UpdateAsync(update);
+            var handle = client.GetTopic(parsed.GetRequiredValue(name));
+            var confirmations = new TopicConfirmations(client, handle, parsed.GetValue(yes));
+            await confirmations.ConfirmRetentionAsync(retention.Parse(parsed));
+            var topic = await handle.UpdateAsync(update);
             parsed.PrintResult(Describe(topic), topic.ToProto());
         });
         return command;
@@ -171,20 +176,25 @@ internal static class TopicCommand
         var before = CliOptions.IntegerOption("--before", "The offset of the first message to keep.", 1, long.MaxValue);
         before.HelpName = "OFFSET";
         before.Required = true;
+        var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "trim",
-            "Permanently deletes the messages before an offset, even if consumers have not read them.",
+            "Permanently deletes the messages before an offset. It names the consumers that have not read them, and "
+                + "asks for confirmation.",
             "ordo topic trim orders --before 1000"
         )
         {
             name,
             before,
+            yes,
         };
         command.SetAction(async parsed =>
         {
             var offset = parsed.GetRequiredValue(before).GetValueOrDefault();
             using var client = await parsed.ConnectAsync();
-            var topic = await client.GetTopic(parsed.GetRequiredValue(name)).TrimAsync(offset);
+            var handle = client.GetTopic(parsed.GetRequiredValue(name));
+            await new TopicConfirmations(client, handle, parsed.GetValue(yes)).ConfirmTrimAsync(offset);
+            var topic = await handle.TrimAsync(offset);
             var summary = $"{topic.Name} starts at offset {topic.FirstOffset}";
             parsed.PrintResult(summary, topic.ToProto());
         });
@@ -208,13 +218,10 @@ internal static class TopicCommand
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(name);
-            if (!parsed.GetValue(yes))
-            {
-                Confirmation.ConfirmDeletion($"the topic '{target}' and its messages", "name", target);
-            }
-
             using var client = await parsed.ConnectAsync();
-            if (!await client.GetTopic(target).DeleteAsync())
+            var topic = client.GetTopic(target);
+            await new TopicConfirmations(client, topic, parsed.GetValue(yes)).ConfirmTopicDeletionAsync();
+            if (!await topic.DeleteAsync())
             {
                 throw ClientErrors.TopicNotFound(target);
             }

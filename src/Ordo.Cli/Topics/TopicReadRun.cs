@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Consumers;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -50,9 +51,51 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
             unacknowledged = page.AckId ?? unacknowledged;
             if (acknowledges && unacknowledged is { } ackId)
             {
+                StandardOutput.FlushToDisk();
                 await RetryWhileWatchingAsync(() => TryAcknowledgeAsync(consumer, ackId));
                 unacknowledged = null;
             }
+        }
+    }
+
+    /// <summary>Runs a program for each message, and acknowledges those for which it has succeeded.</summary>
+    public async Task HandleAsync(ITopicConsumer consumer, MessageCommand program)
+    {
+        var (_, lastOffset) = await BeginAsync(TopicStart.Oldest, mustExist: true);
+        var wait = isWatching ? LongPollTime : TimeSpan.Zero;
+        CommandException? failure = null;
+        while (_remaining > 0)
+        {
+            var page = await RetryWhileWatchingAsync(() => consumer.FetchAsync(PageSize, wait));
+            var isPastEnd = !page.Consumer.Replaying && page.Consumer.NextOffset > lastOffset;
+            if (!isWatching && (page.AckId is null || isPastEnd))
+            {
+                return;
+            }
+
+            var batch = new MessageBatch(page, TimeProvider.System, ackId =>
+                RetryWhileWatchingAsync(() => TryAcknowledgeAsync(consumer, ackId))
+            );
+            await batch.RunAsync(TryHandleAsync);
+            if (failure is not null)
+            {
+                throw failure;
+            }
+        }
+
+        async Task<bool> TryHandleAsync(TopicMessage message)
+        {
+            try
+            {
+                await program.RunAsync(message);
+                _remaining--;
+            }
+            catch (CommandException exception)
+            {
+                failure = exception;
+            }
+
+            return failure is null;
         }
     }
 

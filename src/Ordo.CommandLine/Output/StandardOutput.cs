@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.CommandLine;
 
@@ -45,6 +46,24 @@ public static class StandardOutput
 
     /// <summary>Opens an unbuffered stream for binary output.</summary>
     public static Stream OpenStream() => new DescriptorStream(Descriptor);
+
+    /// <summary>Returns whether the output goes to another program, and not to a file or a terminal.</summary>
+    public static bool IsPipe()
+    {
+        using var handle = DescriptorStream.Borrow(Descriptor);
+        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
+        return Console.IsOutputRedirected && !stream.CanSeek;
+    }
+
+    /// <summary>Makes the output survive a power loss if it goes to a file.</summary>
+    public static void FlushToDisk()
+    {
+        if (Console.IsOutputRedirected)
+        {
+            using var handle = DescriptorStream.Borrow(Descriptor);
+            RandomAccess.FlushToDisk(handle);
+        }
+    }
 
     private static StreamWriter CreateWriter(bool autoFlush) =>
         new(
@@ -115,6 +134,10 @@ public sealed partial class DescriptorStream(int descriptor) : Stream
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
     public override void SetLength(long value) => throw new NotSupportedException();
+
+    /// <summary>Returns a handle whose disposal leaves the descriptor open.</summary>
+    internal static SafeFileHandle Borrow(int number) =>
+        new(OperatingSystem.IsWindows() ? GetStdHandle(WindowsStandardInput - number) : number, ownsHandle: false);
 
     private void ThrowIfNotRetryable(int error)
     {

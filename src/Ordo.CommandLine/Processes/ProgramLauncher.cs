@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
@@ -33,6 +34,29 @@ public static class ProgramLauncher
         static bool HasLostBytes(string text) => text.Contains(ReplacementCharacter, StringComparison.Ordinal);
     }
 
+    /// <summary>Runs a program with data on its standard input, and returns its exit code.</summary>
+    /// <exception cref="CommandException">The program cannot be started.</exception>
+    public static async Task<int> RunWithInputAsync(
+        IReadOnlyList<string> commandLine,
+        IReadOnlyDictionary<string, string> variables,
+        ReadOnlyMemory<byte> input
+    )
+    {
+        using var process = StartWithRedirectedInput(commandLine, variables);
+        try
+        {
+            await using var stream = process.StandardInput.BaseStream;
+            await stream.WriteAsync(input);
+        }
+        catch (IOException)
+        {
+            // The program does not have to read its input. Its exit code says whether it has succeeded.
+        }
+
+        await process.WaitForExitAsync();
+        return process.ExitCode;
+    }
+
     /// <inheritdoc cref="ProcessTree.Start"/>
     internal static RunningProgram Start(
         IReadOnlyList<string> commandLine,
@@ -50,6 +74,31 @@ public static class ProgramLauncher
             return OperatingSystem.IsWindows()
                 ? RunningProgram.StartOnWindows(commandLine, environment)
                 : RunningProgram.StartOnUnix(commandLine, environment);
+        }
+        catch (Win32Exception failure)
+        {
+            throw DescribeFailure(commandLine[0], failure.NativeErrorCode);
+        }
+    }
+
+    private static Process StartWithRedirectedInput(
+        IReadOnlyList<string> commandLine,
+        IReadOnlyDictionary<string, string> variables
+    )
+    {
+        try
+        {
+            // The shell searches only the PATH. .NET would prefer a file in the current directory.
+            var startInfo = OperatingSystem.IsWindows()
+                ? WindowsCommand.CreateStartInfo(commandLine)
+                : new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\"", "sh", .. commandLine]);
+            startInfo.RedirectStandardInput = true;
+            foreach (var (name, value) in variables)
+            {
+                startInfo.Environment[name] = value;
+            }
+
+            return Process.Start(startInfo)!;
         }
         catch (Win32Exception failure)
         {

@@ -68,7 +68,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         );
 
         Assert.Equal(["café 東京", "naïve"], await RunAsync("ordo consumer fetch news mailer --json | jq -r .data"));
-        Assert.Equal(["exit 1"], closed);
+        Assert.Equal(["exit 2"], closed.TakeLast(1));
         await RunAsync("ordo node get /東京 2>&1 | grep 東京");
         await RunAsync("ordo backup - | cat > piped.backup; ordo backup verify piped.backup");
     }

@@ -58,9 +58,12 @@ const actions = (topic, consumer) => [
 function move({ id: topicId, firstOffset, lastOffset }, consumer) {
   const hint = `${firstOffset} is the oldest message, and ${lastOffset + 1} is the next new one.`;
   const value = Math.max(firstOffset, consumer.nextOffset);
+  const unread = lastOffset + 1 - value;
+  const loss =
+    unread > 0 ? `${consumer.name} has ${plural(unread, 'unread message')}. A higher offset skips some or all. ` : '';
   openDialog({
     title: `Move ${consumer.name}`,
-    description: 'The consumer will skip or repeat messages. If it is running, it first finishes its current work.',
+    description: `${loss}A lower offset repeats messages. A running consumer first finishes its current work.`,
     fields: { offset: { label: 'Next offset', type: 'integer', value, required: true, hint } },
     confirmText: consumer.name,
     submitText: 'Move',
@@ -72,7 +75,7 @@ function move({ id: topicId, firstOffset, lastOffset }, consumer) {
 }
 
 function replay(consumer) {
-  const hint = `An offset in ${consumer.deadLetterTopic}. Leave it empty for all that have not been replayed.`;
+  const hint = `An offset in ${consumer.deadLetterTopic}. Earlier ones stay for later. Leave it empty for all.`;
   openDialog({
     title: `Replay the dead letters of ${consumer.name}`,
     description: 'Only this consumer receives them again. Those that still fail become dead letters again.',
