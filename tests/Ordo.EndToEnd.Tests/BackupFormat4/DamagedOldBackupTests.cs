@@ -20,8 +20,8 @@ public sealed class DamagedOldBackupTests : IDisposable
     {
         await OldCluster.ExtractAsync("raft", _folder.Path, "file.backup");
         var path = Path.Combine(_folder.Path, "file.backup");
-        var bytes = await File.ReadAllBytesAsync(path);
-        await File.WriteAllBytesAsync(path, bytes[..(bytes.Length / 2)]);
+        var bytes = await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(path, bytes[..(bytes.Length / 2)], TestContext.Current.CancellationToken);
 
         await AssertRejectedAsync(path, "truncated or corrupt");
     }
@@ -32,9 +32,9 @@ public sealed class DamagedOldBackupTests : IDisposable
     public async Task Changed_manifest_is_rejected(int offset, int value, string error)
     {
         var manifest = await ExtractManifestAsync("raft");
-        var bytes = await File.ReadAllBytesAsync(manifest);
+        var bytes = await File.ReadAllBytesAsync(manifest, TestContext.Current.CancellationToken);
         bytes[offset] = (byte)value;
-        await File.WriteAllBytesAsync(manifest, bytes);
+        await File.WriteAllBytesAsync(manifest, bytes, TestContext.Current.CancellationToken);
 
         await AssertRejectedAsync(manifest, error);
     }
