@@ -1,4 +1,3 @@
-using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication.Wire;
 using Ordo.StateMachine;
