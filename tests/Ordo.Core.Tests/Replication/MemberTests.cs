@@ -2,7 +2,6 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
 using Ordo.StateMachine.Tests;
-using CounterModule = Ordo.Simulation.CounterModule;
 using CounterValue = Ordo.Simulation.CounterValue;
 using IncrementCounterCommand = Ordo.Simulation.IncrementCounterCommand;
 

@@ -106,7 +106,7 @@ public sealed class ClientLimitTests : IAsyncLifetime
                 throw new EndOfStreamException();
             }
 
-            subscriptions.AddRange(FillAllSlots(news, new TopicCursor(2)));
+            subscriptions.AddRange(FillAllSlots(news, new TopicCursor(2), CancellationToken.None));
             Assert.True(subscriptions[^1].IsFaulted);
             await news.PublishAsync("second", cancellationToken: cancellationToken);
         }
