@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
@@ -35,6 +36,11 @@ internal sealed partial class OrdoExceptionHandler(ILogger<OrdoExceptionHandler>
             Detail = problem.Detail,
             Extensions = { ["code"] = problem.Code },
         };
+        if (problem.Date is { } date)
+        {
+            details.Extensions["date"] = date.ToString("O", CultureInfo.InvariantCulture);
+        }
+
         await TypedResults.Problem(details).ExecuteAsync(httpContext).ConfigureAwait(false);
         return true;
     }

@@ -26,6 +26,9 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
         "The application could not process the request. Contact its operator."
     );
 
+    /// <summary>The date of the document that a reused key belongs to. A retry has to send that date.</summary>
+    public DateOnly? Date { get; init; }
+
     /// <summary>Returns the problem for the outermost Ordo exception, or null if there is none.</summary>
     public static OrdoProblem? Find(Exception? exception) =>
         exception switch
@@ -33,7 +36,7 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             null => null,
             OrdoUnavailableException => Unavailable,
             OrdoOutcomeUnknownException or OrdoCanceledException => OutcomeUnknown,
-            OrdoRejectedException rejection => FromRejection(rejection.ErrorCode),
+            OrdoRejectedException rejection => FromRejection(rejection.ErrorCode) with { Date = rejection.Date },
             OrdoException => InternalError,
 
             // An unknown outcome has the highest status, so a failure that had no effect cannot hide it.
@@ -62,7 +65,8 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
         {
             OrdoErrorCode.Invalid => "A value of the request is invalid. Check the request.",
             OrdoErrorCode.KeyReused =>
-                "The idempotency key was used for a different request. Repeat the original request, or use a new key.",
+                "The idempotency key was used for a different request. For the same operation, repeat the original "
+                    + "request with its date. Only another operation needs a new key.",
             OrdoErrorCode.PeriodClosed => "The date is in a closed period. Use a date in an open period.",
             OrdoErrorCode.NotFound => "The number, period or other item does not exist. Check the request.",
             OrdoErrorCode.FormatMismatch => "The date, series or number does not fit the format. Check the request.",

@@ -43,7 +43,7 @@ internal static class OrdoProgram
             {
                 throw RequestFailedException.From(failure);
             }
-            catch (ArgumentException failure)
+            catch (ArgumentException failure) when (failure is not ArgumentNullException)
             {
                 // The client library checks some arguments, such as dates, and the runtime checks paths.
                 throw CommandException.Usage(ClientErrors.GetMessage(failure));

@@ -29,7 +29,7 @@ public sealed class UnusableAddressTests
                 "add",
                 "ordo.invalid:7412",
                 "--timeout",
-                "3s",
+                "30s",
                 "--server",
                 cluster.GetMemberClient(1).ApiAddress,
             ]

@@ -32,6 +32,22 @@ public sealed class AutoIncludeTests() : DatabaseTest(database: null)
         Assert.Equal(Enumerable.Repeat(VisibleRows, isArchived ? 0 : 2), ownQuery.Select(Describe));
     }
 
+    [Fact]
+    public async Task Tenant_can_come_from_a_navigation()
+    {
+        var application = await CreateAsync(numbering =>
+        {
+            numbering.UseTenants(_ => Billing.AmbientTenant.Value, (_, name) => Billing.AmbientTenant.Value = name);
+            numbering.For<Bill>().WithTenant(bill => bill.Shipping.Clerk!.Name);
+        });
+        Billing.AmbientTenant.Value = "Ada";
+
+        var saved = await application.SaveAsync(CreateBill(isArchived: false));
+
+        Assert.Equal("2026-1", saved.Number);
+        Assert.Equal([VisibleRows, VisibleRows], _seen);
+    }
+
     private static string Describe(Bill bill) =>
         $"lines {bill.Lines.Sum(line => line.Cents)}, taxes {bill.Lines.SelectMany(line => line.Taxes).Sum(tax => tax.Cents)}, "
         + $"tags {string.Join('+', bill.Tags.Select(tag => tag.Name))}, clerk {bill.Shipping.Clerk?.Name}, "
@@ -54,13 +70,15 @@ public sealed class AutoIncludeTests() : DatabaseTest(database: null)
             },
         };
 
-    private async Task<TestApplication<Books>> CreateAsync()
+    private async Task<TestApplication<Books>> CreateAsync(Action<NumberingBuilder<Books>>? configure = null)
     {
         var connectionString = CreateConnectionString();
         var services = new ServiceCollection().AddDbContextFactory<Books>(options =>
             UseDatabase(options, connectionString).UseOrdo()
         );
-        var application = CreateApplication<Books>(services, numbering => numbering
+        var application = CreateApplication<Books>(services, numbering =>
+        {
+            numbering
                 .For<Bill>()
                 .UseSequence("invoices")
                 .Chain((bill, previous) => _seen.AddRange(new[] { bill, previous }.OfType<Bill>().Select(Describe)))
@@ -70,7 +88,9 @@ public sealed class AutoIncludeTests() : DatabaseTest(database: null)
                         _seen.Add(Describe(bill));
                         return Task.CompletedTask;
                     }
-                ));
+                );
+            configure?.Invoke(numbering);
+        });
         await using var context = application.CreateContext();
         await context.Database.EnsureCreatedAsync();
         return application;

@@ -46,10 +46,23 @@ internal sealed class NumberingSettings(Type contextType)
                 ?? throw new InvalidOperationException("The context has no tenant. Set it before you use a document.");
 
     /// <summary>Returns the tenant of a stored document, or null if it is not known or there are no tenants.</summary>
-    public string? FindTenant(DocumentEntry document) =>
-        UsesTenants
-            ? GetRule(document.Entry.Entity).GetTenant?.Invoke(document.Entry) ?? document.Original.Tenant
-            : null;
+    public string? FindTenant(DocumentEntry document)
+    {
+        if (!UsesTenants)
+        {
+            return null;
+        }
+
+        try
+        {
+            return GetRule(document.Entry.Entity).GetTenant?.Invoke(document.Entry) ?? document.Original.Tenant;
+        }
+        catch (NullReferenceException) when (document.Original.Tenant is not null)
+        {
+            // The function uses a navigation, which can be loaded only after the tenant is known.
+            return document.Original.Tenant;
+        }
+    }
 
     /// <exception cref="InvalidOperationException">A query filter could hide rows from the callbacks.</exception>
     public void ThrowIfCallbacksNeedTenant(IModel model)

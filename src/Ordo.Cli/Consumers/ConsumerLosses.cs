@@ -49,7 +49,20 @@ internal static class ConsumerLosses
         client
             .ListTopicsAsync()
             .Where(info => info.ConsumerCount > 0)
-            .SelectMany(info => client.GetTopic(info.Name).ListConsumersAsync());
+            .SelectMany((TopicInfo info, CancellationToken _) => ListIfTopicExistsAsync(client.GetTopic(info.Name)));
+
+    /// <summary>Another command may have deleted the topic since it was listed.</summary>
+    private static async ValueTask<IEnumerable<ConsumerInfo>> ListIfTopicExistsAsync(ITopic topic)
+    {
+        try
+        {
+            return await topic.ListConsumersAsync().ToListAsync();
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
+        {
+            return [];
+        }
+    }
 
     /// <summary>Counts the retained messages before an offset that a consumer has not acknowledged.</summary>
     public static long CountUnread(ConsumerInfo consumer, long before)

@@ -23,8 +23,8 @@ internal static class NextIdsCliCommand
             SequenceRules.MaxIdsPerCommand
         );
         var key = CommonOptions.IdempotencyKey(
-            "An idempotency key. Repeating the command with the same key prints the same IDs. By default, keys "
-                + "are kept for 7 days, and the key of a document number until its period is trimmed."
+            "An idempotency key. Repeating the command with the same key and date prints the same IDs. By default, "
+                + "keys are kept for 7 days, and the key of a document number until its period is trimmed."
         );
         var date = CommonOptions.Date(
             "--date",

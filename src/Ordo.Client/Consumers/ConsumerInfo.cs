@@ -27,7 +27,7 @@ public sealed record ConsumerInfo
     public int Attempts { get; init; }
 
     /// <summary>Gets why the last attempt failed, or null before the first attempt and during a recorded one.</summary>
-    /// <remarks>It is also null for a user without the write permission on <c>TOPIC/CONSUMER</c>.</remarks>
+    /// <remarks>A user without the write permission on <c>TOPIC/CONSUMER</c> gets a fixed text instead.</remarks>
     public string? ErrorMessage { get; init; }
 
     /// <summary>Gets the topic of the latest dead letters, or null.</summary>

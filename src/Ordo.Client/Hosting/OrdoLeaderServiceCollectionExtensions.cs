@@ -63,8 +63,8 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// <remarks>
     /// <para>
     /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The active process holds the lock
-    /// <c>{topic}:consumer:{name}</c>, and acknowledges each message with a fenced write. Delivery
-    /// is at least once. A crash can repeat the last message, but a clean shutdown does not repeat a finished one.
+    /// <c>{topic}:consumer:{name}</c>, and acknowledges handled messages in batches, with fenced writes. Delivery is at
+    /// least once. A crash can repeat up to 100 messages, but a clean shutdown does not repeat a finished one.
     /// </para>
     /// <para>
     /// A failing message is retried until it succeeds or goes to <see cref="TopicConsumerOptions.DeadLetterTopic"/>. If

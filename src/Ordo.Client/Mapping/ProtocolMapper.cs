@@ -163,6 +163,8 @@ internal static partial class ProtocolMapper
         {
             Name = source.HasName ? source.Name : null,
             Leader = source.HasLeader ? (int)source.Leader : null,
+            FeatureLevel = source.HasFeatureLevel ? (int)source.FeatureLevel : null,
+            FeatureLevelDetail = source.HasFeatureLevelDetail ? source.FeatureLevelDetail : null,
         };
 
     [UserMapping(Default = true)]

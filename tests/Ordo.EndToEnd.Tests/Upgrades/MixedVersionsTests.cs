@@ -21,7 +21,7 @@ public sealed class MixedVersionsTests
 
         await load.RunAsync(() => cluster.UpgradeAsync(1), () => cluster.UpgradeAsync(2));
         await cluster.WaitForFeatureLevelAsync(1, FeatureLevel.Initial, "member 3, which supports only level 1");
-        await UseChangedRulesAsync(cluster, "mixed");
+        await UseChangedRulesAsync(cluster, isRaised: false);
 
         await load.RunAsync(
             () => cluster.UpgradeAsync(3),
@@ -29,7 +29,7 @@ public sealed class MixedVersionsTests
             () => cluster.UpgradeAsync(MixedCluster.Standby),
             () => cluster.WaitForFeatureLevelAsync(MixedCluster.Standby, OrdoModules.MaxFeatureLevel)
         );
-        await UseChangedRulesAsync(cluster, "upgraded");
+        await UseChangedRulesAsync(cluster, isRaised: true);
 
         await cluster.Members.GetMemberProcess(1).TerminateAndWaitAsync();
         var refusal = await cluster.StartMember(1, cluster.Baseline.ExecutablePath).WaitForResultAsync();
@@ -50,7 +50,7 @@ public sealed class MixedVersionsTests
         await using var load = new BaselineClientLoad(cluster);
         await load.ConnectAsync(cluster);
         await load.RunAsync(() => cluster.UpgradeAsync(1), () => cluster.UpgradeAsync(2));
-        await UseChangedRulesAsync(cluster, "mixed");
+        await UseChangedRulesAsync(cluster, isRaised: false);
 
         // The old build now has to load the snapshots and logs of the new one.
         await load.RunAsync(() => cluster.DowngradeAsync(2), () => cluster.DowngradeAsync(1));
@@ -98,8 +98,9 @@ public sealed class MixedVersionsTests
     /// Sends the requests whose handling differs between the builds or the levels through every voter, and then
     /// compares the states of all members.
     /// </summary>
-    private static async Task UseChangedRulesAsync(MixedCluster cluster, string prefix)
+    private static async Task UseChangedRulesAsync(MixedCluster cluster, bool isRaised)
     {
+        var prefix = isRaised ? "upgraded" : "mixed";
         foreach (var member in cluster.Members.MemberClients.Take(MixedCluster.Standby - 1))
         {
             var options = new OrdoClientOptions
@@ -108,34 +109,43 @@ public sealed class MixedVersionsTests
                 Timeout = Eventually.DefaultTimeout,
             };
             await using var client = new OrdoClient(options);
-            await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"));
-            await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}");
+            await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"), isRaised);
+            await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}", isRaised);
             await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
         }
 
         await cluster.AssertEqualStatesAsync();
     }
 
-    private static async Task UseKeysAsync(OrdoClient client, string name)
+    private static async Task UseKeysAsync(OrdoClient client, string name, bool isRaised)
     {
         var token = TestContext.Current.CancellationToken;
         await client.GetSequence(name).NextAsync("key", token);
-        await RetryAsync(() => client.GetSequence(name, mustExist: true).NextAsync("key", token).AsTask());
-        await PublishAsync(mustExist: false);
-        await RetryAsync(() => PublishAsync(mustExist: true));
+        await RepeatAsync(isRaised, () => client.GetSequence(name, mustExist: true).NextAsync("key", token).AsTask());
+        await PublishAsync(mustExist: false, baggage: "a=1");
+        await RepeatAsync(isRaised, () => PublishAsync(mustExist: true, baggage: "a=1"));
+        await RepeatAsync(isRaised, () => PublishAsync(mustExist: false, baggage: "a=2"));
 
-        Task PublishAsync(bool mustExist) =>
-            client
-                .GetTopic(name, mustExist)
-                .PublishAsync("a", idempotencyKey: "key", cancellationToken: token)
-                .AsTask();
+        Task PublishAsync(bool mustExist, string baggage)
+        {
+            var message = new NewMessage(new byte[1])
+            {
+                Headers = new Dictionary<string, string> { ["baggage"] = baggage },
+            };
+            return client.GetTopic(name, mustExist).PublishAsync(message, "key", cancellationToken: token).AsTask();
+        }
     }
 
-    /// <summary>Sends a request that counts as a retry at only one of the feature levels.</summary>
-    private static async Task RetryAsync(Func<Task> request)
+    /// <summary>Sends a request with a used key, which counts as a retry at only one of the feature levels.</summary>
+    private static async Task RepeatAsync(bool isRetry, Func<Task> request)
     {
-        var error = await Record.ExceptionAsync(request);
-        Assert.True(error is null or OrdoRejectedException { ErrorCode: OrdoErrorCode.KeyReused }, $"{error}");
+        if (isRetry)
+        {
+            await request();
+            return;
+        }
+
+        Assert.Equal(OrdoErrorCode.KeyReused, (await Assert.ThrowsAsync<OrdoRejectedException>(request)).ErrorCode);
     }
 
     private static async Task ReplayFromOffsetAsync(ITopic orders)
@@ -152,7 +162,7 @@ public sealed class MixedVersionsTests
         Assert.True((await billing.ReplayAsync(fromOffset: 2, token)).Replaying);
     }
 
-    private static async Task UseRegisterAsync(ISequence receipts)
+    private static async Task UseRegisterAsync(ISequence receipts, bool isRaised)
     {
         var token = TestContext.Current.CancellationToken;
         var options = new SequenceOptions
@@ -164,7 +174,9 @@ public sealed class MixedVersionsTests
         await receipts.CreateAsync(options, token);
         var issued = await receipts.NextNumberAsync(new DateOnly(2026, 12, 31), "order", cancellationToken: token);
         Assert.Equal("26/27-1", issued.Number);
-        await RetryAsync(() => receipts.NextNumberAsync(new DateOnly(2027, 1, 1), "order", null, token).AsTask());
+        await RepeatAsync(!isRaised, () =>
+            receipts.NextNumberAsync(new DateOnly(2027, 1, 1), "order", null, token).AsTask()
+        );
         await receipts.VoidNumberAsync(issued.Number, "unused", token);
         await receipts.UpdateAsync(new SequenceUpdate { Format = "R{yyyy}-{id}" }, token);
     }

@@ -149,14 +149,19 @@ public sealed class TopicAccessTests : IAsyncLifetime
             await dead.WatchAsync(cancellationToken: TestToken).FirstAsync(TestToken),
             (await dead.GetConsumer("audit").FetchAsync(cancellationToken: TestToken)).Messages[0],
         ];
-        string?[] errors =
+        string?[] descriptions =
         [
             (await orders.GetConsumer("billing").GetAsync(TestToken))!.ErrorMessage,
             (await orders.ListConsumersAsync(TestToken).FirstAsync(TestToken)).ErrorMessage,
+        ];
+        string?[] errors =
+        [
             twice.Headers.GetValueOrDefault("ordo-dead-letter-previous-error"),
             .. letters.Select(letter => letter.Headers.GetValueOrDefault("ordo-dead-letter-error")),
         ];
 
+        const string hidden = "The text of this error needs the write permission on the consumer.";
+        Assert.All(descriptions, error => Assert.Equal(isVisible ? "secret of orders" : hidden, error));
         Assert.All(errors, error => Assert.Equal(isVisible ? "secret of orders" : null, error));
         Assert.False(twice.Headers.ContainsKey("ordo-dead-letter-error"));
 

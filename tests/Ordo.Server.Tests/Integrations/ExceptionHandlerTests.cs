@@ -27,6 +27,19 @@ public sealed class ExceptionHandlerTests
         AssertProblemAsync(new OrdoRejectedException(error, Secret), status, code);
 
     [Fact]
+    public async Task Reused_key_comes_with_the_date_to_repeat()
+    {
+        var rejection = new OrdoRejectedException(OrdoErrorCode.KeyReused, Secret)
+        {
+            Date = new DateOnly(2026, 12, 31),
+        };
+
+        var problem = await AssertProblemAsync(rejection, 422, "key-reused");
+
+        Assert.Equal("2026-12-31", (string?)problem["date"]);
+    }
+
+    [Fact]
     public Task Finds_an_inner_exception() =>
         AssertProblemAsync(
             new InvalidOperationException(Secret, new OrdoUnavailableException(Secret)),
@@ -54,7 +67,12 @@ public sealed class ExceptionHandlerTests
     public Task Leaves_other_exceptions_to_the_framework() =>
         AssertProblemAsync(new InvalidOperationException(Secret), 500, code: null);
 
-    private static async Task AssertProblemAsync(Exception failure, int status, string? code, string accept = "*/*")
+    private static async Task<JsonNode> AssertProblemAsync(
+        Exception failure,
+        int status,
+        string? code,
+        string accept = "*/*"
+    )
     {
         var cancellation = TestContext.Current.CancellationToken;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -74,5 +92,6 @@ public sealed class ExceptionHandlerTests
         Assert.Equal(status == 503, response.Headers.RetryAfter is not null);
         Assert.Equal(code, (string?)JsonNode.Parse(body)!["code"]);
         Assert.DoesNotContain(Secret, body, StringComparison.Ordinal);
+        return JsonNode.Parse(body)!;
     }
 }

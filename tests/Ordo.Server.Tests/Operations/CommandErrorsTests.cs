@@ -41,6 +41,7 @@ public sealed class CommandErrorsTests
                 CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),
                 CommandStatus.OffsetMismatch or CommandStatus.OffsetBeyondEnd or CommandStatus.OffsetTrimmed =>
                     new NearestOffset(1),
+                CommandStatus.EarlierDeadLetters => new NearestOffset(1),
                 >= CommandStatus.NodeNotFound and <= CommandStatus.TooManyEphemerals => new FailedTreeOperation(0),
                 _ => null,
             };

@@ -97,7 +97,7 @@ internal static class ClusterOperations
             }.WithoutEmptyFields(),
             Health = HealthRules.GetHealth(cluster),
             HealthDetail = HealthRules.Explain(cluster),
-            FeatureLevel = cluster.FeatureLevel,
+            FeatureLevel = (uint)cluster.FeatureLevel,
             FeatureLevelDetail = cluster.FeatureLevelObstacle ?? "",
             SuspendedSequenceCount = call.Member.Metrics.Features.SuspendedSequenceCount,
             NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,

@@ -229,6 +229,12 @@ internal static class ConsumerOperations
         return message;
     }
 
+    /// <summary>A caller who may not see an error still learns that there is one.</summary>
+    private static string DescribeError(ConsumerDescription consumer, Caller caller) =>
+        consumer.Attempts.Error.Length == 0 || MaySeeErrors(caller, consumer.TopicName, consumer.Name)
+            ? consumer.Attempts.Error
+            : "The text of this error needs the write permission on the consumer.";
+
     private static Consumer ToConsumer(ConsumerDescription consumer, OperationCall call) =>
         new Consumer
         {
@@ -239,7 +245,7 @@ internal static class ConsumerOperations
             LagAge = ProtobufTime.ToDuration(consumer.GetLagAgeMs(call.Clock.GetUtcNow().ToUnixTimeMilliseconds())),
             TrimmedCount = consumer.TrimmedCount,
             Attempts = consumer.Attempts.Count,
-            ErrorMessage = MaySeeErrors(call.Caller, consumer.TopicName, consumer.Name) ? consumer.Attempts.Error : "",
+            ErrorMessage = DescribeError(consumer, call.Caller),
             DeadLetterTopic = consumer.DeadLetterTopic ?? "",
             DeadLetterCount = consumer.DeadLetterCount,
             Replaying = consumer.IsReplaying,
