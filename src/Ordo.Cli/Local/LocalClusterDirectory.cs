@@ -226,6 +226,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         }
 
         var options = ServerConfiguration.ReadFromEnvironment(cluster);
+        options.EtcdOptions = options.EtcdOptions with
+        {
+            Servers = etcd?.Split(',', StringSplitOptions.TrimEntries) ?? [],
+        };
         if (StartupSecurity.FindRefusalOfNewCluster(options, hasUsers: false) is { } refusal)
         {
             throw new CommandException($"Cannot create a new cluster. {refusal}");

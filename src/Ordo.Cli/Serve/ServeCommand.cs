@@ -53,7 +53,7 @@ internal static class ServeCommand
             "serve",
             "Runs one member.",
             "ordo serve --config ordo-data/ordo.json --member 2",
-            "ordo serve --config ordo.json --member 2 --backend etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
+            "ordo serve --config ordo.json --member 2 --backend etcd --etcd https://etcd1:2379,https://etcd2:2379"
         )
         {
             config,

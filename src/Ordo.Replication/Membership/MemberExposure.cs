@@ -11,6 +11,9 @@ public enum MemberExposure
 
     /// <summary>The member lacks mutual TLS.</summary>
     NeedsTls = 2,
+
+    /// <summary>The member reaches a remote etcd without TLS.</summary>
+    NeedsEtcdTls = 3,
 }
 
 /// <summary>Decides whether a member may become part of a cluster, which it would open to other machines.</summary>
@@ -25,6 +28,13 @@ public static class ExposureRule
         if (exposure == MemberExposure.None || (exposure == MemberExposure.NeedsUsers && hasUsers))
         {
             return null;
+        }
+
+        if (exposure == MemberExposure.NeedsEtcdTls)
+        {
+            return $"Member {member} is not secured, because it would reach a remote etcd without TLS. Anyone on that "
+                + "network could read all data and add an admin. Enable TLS in etcd, and write https:// before each "
+                + "address in etcd:servers. To accept the risk instead, set etcd:insecure to true.";
         }
 
         var lacking = exposure == MemberExposure.NeedsTls ? "TLS" : "users";

@@ -20,9 +20,19 @@ internal static partial class StartupSecurity
     /// </remarks>
     public static MemberExposure GetExposure(OrdoMemberOptions options)
     {
+        if (options.AllowsInsecureInitialization)
+        {
+            return MemberExposure.None;
+        }
+
+        if (!options.AllowsInsecureEtcd && options.EtcdOptions.Servers.Any(EtcdOptions.IsRemoteWithoutTls))
+        {
+            return MemberExposure.NeedsEtcdTls;
+        }
+
         var hasTls = options.TlsFiles.CaPath.Length > 0;
         var isSecured = hasTls && options.FirstAdminToken.Length > 0;
-        if (isSecured || options.AllowsInsecureInitialization || !IsReachableFromOtherMachines(options))
+        if (isSecured || !IsReachableFromOtherMachines(options))
         {
             return MemberExposure.None;
         }

@@ -73,7 +73,7 @@ public sealed class HelmChartTests : IAsyncLifetime
     public async Task Error_messages_and_notes_lead_to_a_cluster_on_etcd_with_a_ZooKeeper_port()
     {
         const string Install =
-            "helm install billing ./helm --set 'etcd.servers={10.0.0.4:2379}' "
+            "helm install billing ./helm --set 'etcd.servers={10.0.0.4:2379}' --set settings.etcd.insecure=true "
             + "--set zookeeper.enabled=true,settings.cluster.discoveryPeriod=0s,settings.etcd.maxBytes=2147483648";
         await RunAsync("kubectl create namespace ordo");
         foreach (var secret in new[] { "ordo-billing-admin", "ordo-billing-tls" })

@@ -84,6 +84,30 @@ public sealed class StartupSecurityTests
         );
     }
 
+    [Theory]
+    [InlineData("etcd:2379", true)]
+    [InlineData("https://etcd:2379", false)]
+    [InlineData("127.0.0.1:2379", false)]
+    public void New_cluster_needs_TLS_to_a_remote_etcd(string server, bool isRefused)
+    {
+        var options = new OrdoMemberOptions
+        {
+            Members = [new(1, "192.0.2.1", 7410, 7412, "a")],
+            TlsFiles = new TlsFilePaths("", "", "ca.pem"),
+            FirstAdminToken = "token",
+            EtcdOptions = new() { Servers = [server] },
+        };
+
+        var refusal = StartupSecurity.FindRefusalOfNewCluster(options, hasUsers: true);
+
+        Assert.Equal(isRefused, refusal is not null);
+        Assert.Contains(isRefused ? "etcd:insecure" : "", refusal ?? "", StringComparison.Ordinal);
+        Assert.Null(StartupSecurity.FindRefusalOfNewCluster(options with { AllowsInsecureEtcd = true }, true));
+        Assert.Null(
+            StartupSecurity.FindRefusalOfNewCluster(options with { AllowsInsecureInitialization = true }, true)
+        );
+    }
+
     /// <summary>No machine has this address, so a member that passes the check fails to open its port.</summary>
     [Theory]
     [InlineData("false", false, "Ordo:insecure")]

@@ -273,8 +273,8 @@ public sealed record OrdoMemberOptions
     internal EtcdOptions EtcdOptions { get; set; } = new();
 
     /// <summary>
-    /// Whether the member may connect to a remote etcd without TLS even if an etcd password or certificate is set. The
-    /// password and all data are then sent in clear text.
+    /// Whether a new cluster or member, or one with an etcd password or certificate, may connect to a remote etcd
+    /// without TLS. The password and all data are then sent in clear text.
     /// </summary>
     [Setting(SettingKeys.EtcdInsecure)]
     internal bool AllowsInsecureEtcd { get; set; }
