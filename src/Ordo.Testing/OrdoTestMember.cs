@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
+using Ordo.Client.Declarations;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -31,14 +32,17 @@ public sealed class OrdoTestMember : IAsyncDisposable
     private volatile MemberHost _host = null!;
     private long _advancedTicks;
 
-    private OrdoTestMember(OrdoTestOptions options)
+    private OrdoTestMember(OrdoTestOptions options, DeclarationService? declarations = null)
     {
         _options = options;
         _clock = new TestMemberClock(() => options.GetUtcNow().AddTicks(Interlocked.Read(ref _advancedTicks)));
         _client = new OrdoClient(
             InProcessTransport.CreateClientSettings(options.Timeout, ClientClock.Default),
             _transport
-        );
+        )
+        {
+            Declarations = declarations,
+        };
     }
 
     /// <summary>Gets the client to pass to the code under test.</summary>
@@ -104,6 +108,14 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         await _client.DisposeAsync();
         await _host.DisposeAsync();
+    }
+
+    /// <summary>Blocks until the member has started, because a service is resolved synchronously.</summary>
+    internal static OrdoTestMember Start(OrdoTestOptions options, DeclarationService? declarations)
+    {
+        var member = new OrdoTestMember(options, declarations);
+        Task.Run(member.StartHostAsync).GetAwaiter().GetResult();
+        return member;
     }
 
     internal static MemberHost OpenHost(MemoryDisk disk, TestMemberClock clock)

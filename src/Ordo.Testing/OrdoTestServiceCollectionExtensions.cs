@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Ordo.Client;
+using Ordo.Client.Declarations;
+using Ordo.Client.Hosting;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Storage;
@@ -16,7 +18,8 @@ public static class OrdoTestServiceCollectionExtensions
     /// <remarks>
     /// It replaces the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no file or
     /// port. The member initializes itself in every environment. This method also registers
-    /// <see cref="OrdoTestAvailability"/> as a service.
+    /// <see cref="OrdoTestAvailability"/> as a service. Each client of <c>AddKeyedOrdoClient()</c> gets a member of its
+    /// own, which is an <see cref="OrdoTestMember"/> with the same service key.
     /// </remarks>
     /// <param name="services">
     /// The application's services. Call this method after the application has registered them, for example in
@@ -50,6 +53,12 @@ public static class OrdoTestServiceCollectionExtensions
         services.TryAddSingleton(provider => new OrdoTestAvailability(
             provider.GetRequiredService<EmbeddedMember>().Transport
         ));
+        services.AddKeyedSingleton(KeyedService.AnyKey, (provider, key) =>
+            OrdoTestMember.Start(testOptions, provider.GetKeyedService<DeclarationService>(key))
+        );
+        services.AddSingleton<KeyedClientReplacement>(provider =>
+            key => provider.GetRequiredKeyedService<OrdoTestMember>(key).Client
+        );
         return services;
     }
 
@@ -61,6 +70,7 @@ public static class OrdoTestServiceCollectionExtensions
         options.ApiPort = 0;
         options.ZooKeeperPort = 0;
         options.IsInitializedByHost = true;
+        options.AllowsInsecureEtcd = true; // The member never connects to the configured etcd.
         options.DataDirectory = "memory"; // This name only appears in log messages.
     }
 }

@@ -59,7 +59,9 @@ public static class OrdoClientServiceCollectionExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(serviceKey);
         AddOptions(services, serviceKey, configure);
-        services.TryAddKeyedSingleton<IOrdoClient>(serviceKey, (provider, _) => CreateClient(provider, serviceKey));
+        services.TryAddKeyedSingleton<IOrdoClient>(serviceKey, (provider, _) =>
+            provider.GetService<KeyedClientReplacement>()?.Invoke(serviceKey) ?? CreateClient(provider, serviceKey)
+        );
         return services;
     }
 

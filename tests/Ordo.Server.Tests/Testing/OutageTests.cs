@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Ordo.Client;
@@ -144,6 +146,31 @@ public sealed class OutageTests : IAsyncLifetime
 
         availability.IsAvailable = false;
         await host.StopAsync(TestToken);
+    }
+
+    [Fact]
+    public async Task Each_keyed_client_gets_a_member_with_its_own_declarations_and_outages()
+    {
+        using var cluster = new TcpListener(IPAddress.Loopback, 0);
+        cluster.Start();
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder
+            .Services.AddKeyedOrdoClient("eu", options => options.Endpoints = [$"{cluster.LocalEndpoint}"])
+            .AddKeyedOrdoClient("us", options => options.Endpoints = [$"{cluster.LocalEndpoint}"])
+            .AddOrdoSequence("orders", new() { Start = 50 }, serviceKey: "eu")
+            .UseOrdoInMemory();
+        using var host = builder.Build();
+        await host.StartAsync(TestToken);
+
+        Assert.Equal(50, await NextAsync("eu"));
+        host.Services.GetRequiredKeyedService<OrdoTestMember>("eu").IsAvailable = false;
+        await AssertUnavailableAsync(NextAsync("eu"));
+        Assert.Equal(1, await NextAsync("us"));
+        Assert.False(cluster.Pending());
+        await host.StopAsync(TestToken);
+
+        Task<long> NextAsync(string key) =>
+            host.Services.GetRequiredKeyedService<IOrdoClient>(key).GetSequence("orders").NextAsync(TestToken).AsTask();
     }
 
     private static Task<OrdoUnavailableException> AssertUnavailableAsync(Task call) =>
