@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -10,9 +11,11 @@ namespace Ordo.Client.Hosting;
 internal delegate Task LeaderWork(IServiceProvider services, IHeldLock held, CancellationToken termEnding);
 
 /// <summary>Acquires a lock, runs some work while it holds the lock, and repeats this until the host stops.</summary>
+/// <param name="serviceType">The type that does the work.</param>
 internal sealed partial class LeaderElection(
     ILock leaderLock,
     LeaderWork work,
+    Type serviceType,
     IServiceProvider services,
     TimeProvider clock,
     ILogger<LeaderElection> logger
@@ -21,7 +24,19 @@ internal sealed partial class LeaderElection(
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(5);
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Runs before the host starts any service.</summary>
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        if (services.GetServices<IHostedService>().Any(service => service.GetType() == serviceType))
+        {
+            throw new InvalidOperationException(
+                $"{serviceType.Name} needs the lock '{leaderLock.Name}', but it is also a hosted service, which would "
+                    + "run in every process. Remove its AddHostedService call."
+            );
+        }
+
+        return Task.CompletedTask;
+    }
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

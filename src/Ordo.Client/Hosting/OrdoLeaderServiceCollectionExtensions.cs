@@ -33,7 +33,7 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// service.
     /// </param>
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
-    /// <typeparam name="TService">The service. Do not also register it with <c>AddHostedService</c>.</typeparam>
+    /// <typeparam name="TService">The service. If it is also a hosted service, the host fails to start.</typeparam>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
     /// <exception cref="InvalidOperationException">Another registration uses the same lock.</exception>
@@ -51,10 +51,16 @@ public static class OrdoLeaderServiceCollectionExtensions
 
         // A private key ensures a new instance for each term, even if the application also registers the type.
         var instanceKey = new object();
-        AddElection(services, serviceKey, name, options ?? new LockOptions(), (provider, held, termEnding) =>
-            ScopedHeldLock.RunInScopeAsync(provider, held, scope =>
-                LeaderServiceRunner.RunAsync(scope.GetRequiredKeyedService<TService>(instanceKey), termEnding)
-            )
+        AddElection(
+            services,
+            serviceKey,
+            typeof(TService),
+            name,
+            options ?? new LockOptions(),
+            (provider, held, termEnding) =>
+                ScopedHeldLock.RunInScopeAsync(provider, held, scope =>
+                    LeaderServiceRunner.RunAsync(scope.GetRequiredKeyedService<TService>(instanceKey), termEnding)
+                )
         );
         return services.AddKeyedScoped<TService>(instanceKey);
     }
@@ -107,8 +113,13 @@ public static class OrdoLeaderServiceCollectionExtensions
         options ??= new TopicConsumerOptions();
         TopicConsumerRegistration.CheckArguments(topic, name, options);
         var consumer = new TopicConsumerRegistration(topic, name, typeof(THandler), options, serviceKey);
-        AddElection(services, serviceKey, consumer.LockName, options.Lock, (provider, held, termEnding) =>
-            new TopicConsumer(consumer, provider, held, termEnding).RunAsync()
+        AddElection(
+            services,
+            serviceKey,
+            typeof(TopicConsumer),
+            consumer.LockName,
+            options.Lock,
+            (provider, held, termEnding) => new TopicConsumer(consumer, provider, held, termEnding).RunAsync()
         );
         AddConsumerHealthCheck(services);
         services.TryAddScoped<THandler>();
@@ -118,6 +129,7 @@ public static class OrdoLeaderServiceCollectionExtensions
     private static void AddElection(
         IServiceCollection services,
         string? serviceKey,
+        Type serviceType,
         string lockName,
         LockOptions options,
         LeaderWork work
@@ -148,6 +160,7 @@ public static class OrdoLeaderServiceCollectionExtensions
             return new LeaderElection(
                 client.GetLock(lockName, options),
                 work,
+                serviceType,
                 provider,
                 ClientClock.Of(client),
                 provider.GetRequiredService<ILogger<LeaderElection>>()

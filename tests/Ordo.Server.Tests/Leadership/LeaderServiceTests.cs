@@ -170,8 +170,32 @@ public sealed class LeaderServiceTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Host_does_not_start_if_the_service_would_also_run_without_the_lock()
+    {
+        var runs = new Inbox<Worker>();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            _harness.StartHostAsync(services =>
+                services.AddSingleton(runs).AddHostedService<Worker>().AddOrdoLeaderService<Worker>("job")
+            )
+        );
+
+        Assert.Contains("Remove its AddHostedService", error.Message, StringComparison.Ordinal);
+        Assert.True(runs.IsEmpty);
+    }
+
     private void AddJob(IServiceCollection services) =>
         services.AddSingleton(_jobs).AddOrdoLeaderService<Job>("job", LeadershipHarness.LongLock);
+
+    private sealed class Worker(Inbox<Worker> runs) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            runs.Add(this);
+            return Task.CompletedTask;
+        }
+    }
 
     /// <summary>Runs until it is canceled or the test sets its outcome.</summary>
     private sealed class Job(Inbox<Job> jobs, IHeldLock held) : BackgroundService
