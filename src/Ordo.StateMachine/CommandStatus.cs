@@ -247,6 +247,9 @@ public enum CommandStatus
     /// <summary>A replay from this offset would leave dead letters on both sides of an earlier replay.</summary>
     EarlierDeadLetters = 94,
 
+    /// <summary>The consumer has dead letters in another topic, which it could no longer replay.</summary>
+    OtherDeadLetterTopic = 95,
+
     /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
     LeaseNotFound = 96,
 

@@ -197,8 +197,8 @@ public sealed class ConsumerTests
         _driver.Require(new SetBudgetsCommand(0));
 
         _driver.Require(DeadLetter(NextAckId), CommandStatus.QuotaExceeded);
-        _driver.Require(DeadLetter(NextAckId) with { DeadLetterTopic = "new" }, CommandStatus.QuotaExceeded);
         _driver.Require(Replay);
+        _driver.Require(DeadLetter(NextAckId) with { DeadLetterTopic = "new" }, CommandStatus.QuotaExceeded);
         _driver.Require(RecordFailure(NextAckId));
         _driver.Require(Ack(NextAckId));
         AssertPending(2, 3);
@@ -325,6 +325,41 @@ public sealed class ConsumerTests
         Assert.Equal(CommandStatus.Ok, driver.Apply(Replay with { FromOffset = 2 }).Status);
 
         Assert.Equal(0, driver.State.Consumers.Find("t", "c")!.DeadLetterCount);
+    }
+
+    [Theory]
+    [InlineData("replay")]
+    [InlineData("trim")]
+    [InlineData("delete")]
+    public void Another_dead_letter_topic_is_rejected_while_the_first_has_a_backlog(string remedy)
+    {
+        FailNext();
+        _driver.Require(DeadLetter(NextAckId) with { DeadLetterTopic = "new" }, CommandStatus.OtherDeadLetterTopic);
+
+        Command command = remedy switch
+        {
+            "replay" => Replay,
+            "trim" => new TrimTopicCommand("dead", 2),
+            _ => new DeleteTopicCommand("dead"),
+        };
+        _driver.Require(command);
+
+        _driver.Require(DeadLetter(NextAckId) with { DeadLetterTopic = "new" });
+        Assert.Equal(("new", 1), (Consumer.DeadLetterTopic, Consumer.DeadLetterCount));
+    }
+
+    [Fact]
+    public void Another_dead_letter_topic_replaces_the_backlog_at_feature_level_1()
+    {
+        var driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial));
+        driver.Apply(PublishThree);
+        driver.Apply(Create);
+        var deliveries = driver.State.Consumers.Fetch("t", "c")!.SelectDeliveries(limit: 2).Deliveries;
+        driver.Apply(DeadLetter(deliveries[0].AckId));
+
+        driver.Apply(DeadLetter(deliveries[1].AckId) with { DeadLetterTopic = "new" });
+
+        Assert.True(driver.State.Consumers.Find("t", "c") is { DeadLetterTopic: "new", DeadLetterCount: 1 });
     }
 
     [Fact]

@@ -112,6 +112,7 @@ public sealed class MixedVersionsTests
             await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"), isRaised);
             await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}", isRaised);
             await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
+            await SwitchDeadLetterTopicAsync(client.GetTopic($"{prefix}.jobs.{member.MemberId}"), isRaised);
         }
 
         await cluster.AssertEqualStatesAsync();
@@ -160,6 +161,22 @@ public sealed class MixedVersionsTests
         }
 
         Assert.True((await billing.ReplayAsync(fromOffset: 2, token)).Replaying);
+    }
+
+    private static async Task SwitchDeadLetterTopicAsync(ITopic jobs, bool isRaised)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await jobs.PublishAsync([new("a"u8.ToArray()), new("b"u8.ToArray())], cancellationToken: token);
+        var worker = jobs.GetConsumer("worker");
+        await worker.CreateAsync(cancellationToken: token);
+        var messages = (await worker.FetchAsync(cancellationToken: token)).Messages;
+        await worker.DeadLetterAsync(messages[0].AckId!, $"{jobs.Name}.old", 1, "Failed.", token);
+
+        var error = await Record.ExceptionAsync(() =>
+            worker.DeadLetterAsync(messages[1].AckId!, $"{jobs.Name}.new", 1, "Failed.", token)
+        );
+
+        Assert.True(isRaised ? error is OrdoRejectedException : error is null, $"{error}");
     }
 
     private static async Task UseRegisterAsync(ISequence receipts, bool isRaised)

@@ -26,6 +26,12 @@ internal static class ConsumerErrors
                 "An earlier replay from an offset has already passed over dead letters, so nothing was replayed. "
                     + $"Replay without an offset, or from at most offset {result.GetPayload<NearestOffset>().Offset}."
             ),
+            CommandStatus.OtherDeadLetterTopic => new(
+                OrdoErrorCode.Rejected,
+                "The consumer still has dead letters in another topic, so this message was neither copied nor "
+                    + "acknowledged. Replay them with 'ordo consumer replay', or keep using that topic, which "
+                    + "'ordo consumer get' shows. To discard them, delete that topic."
+            ),
             CommandStatus.OffsetTrimmed when command is ReplayDeadLettersCommand => new(
                 OrdoErrorCode.NotFound,
                 "Some of these dead letters were trimmed, so nothing was replayed. To replay the rest, start from "

@@ -281,6 +281,11 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
+        if (services.HasFeatureLevel(FeatureLevel.Second) && HasBacklogOutside(command.DeadLetterTopic, consumer))
+        {
+            return CommandResult.FromStatus(CommandStatus.OtherDeadLetterTopic);
+        }
+
         var publish = new PublishCommand(command.DeadLetterTopic, [DeadLetterHeaders.AddTo(delivery, command)]);
         if (topics.Publish(publish, context) is { Status: not CommandStatus.Ok } rejection)
         {
@@ -454,6 +459,13 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         var waiting = FindTopic(consumer.DeadLetters?.Topic) is null ? 0 : consumer.DeadLetters!.Count;
         return waiting + (FindUnfinishedReplay(consumer)?.Count ?? 0);
     }
+
+    /// <remarks>A running replay does not count, so that a message that fails again can go to the new topic.</remarks>
+    private bool HasBacklogOutside(string topicName, ConsumerState consumer) =>
+        consumer.DeadLetters is { Count: > 0 } backlog
+        && backlog.Topic.Name != topicName
+        && FindTopic(backlog.Topic) is { } source
+        && source.Messages.FirstOffset < source.Messages.NextOffset;
 
     private DeadLetterReplay? FindUnfinishedReplay(ConsumerState consumer) =>
         consumer.Replay is { } replay
