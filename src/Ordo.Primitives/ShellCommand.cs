@@ -18,8 +18,22 @@ public static class ShellCommand
         ArgumentNullException.ThrowIfNull(command);
         var values = command
             .GetArguments()
-            .Select(value => Quote(Convert.ToString(value, CultureInfo.InvariantCulture) ?? ""));
-        return string.Format(CultureInfo.InvariantCulture, command.Format, values.ToArray<object>());
+            .Select(value => Quote(Convert.ToString(value, CultureInfo.InvariantCulture) ?? ""))
+            .ToArray<object>();
+        var words = command.Format.Split(' ').ToList();
+        var operands = words
+            .Where((word, index) => index > 0 && word is ['{', _, '}'] && !words[index - 1].StartsWith('-'))
+            .ToList();
+
+        // A name can begin with '-'. Ordo reads it as an option, unless it follows '--'.
+        if (words[0] == "ordo" && operands.Exists(operand => Fill(operand).StartsWith('-')))
+        {
+            words = [.. words.Where(word => !operands.Contains(word)), "--", .. operands];
+        }
+
+        return Fill(string.Join(' ', words));
+
+        string Fill(string format) => string.Format(CultureInfo.InvariantCulture, format, values);
     }
 
     /// <summary>
