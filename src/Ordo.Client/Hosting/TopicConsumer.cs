@@ -29,6 +29,9 @@ internal sealed partial class TopicConsumer
     /// <summary>Where the consumer starts if it has to be created.</summary>
     private TopicStart _start;
 
+    /// <summary>The ID of the topic in which this term has found the consumer, or null.</summary>
+    private long? _topicId;
+
     /// <summary>
     /// Whether this term has finished a message or has found none waiting. Until then, the next message may be the
     /// reason why the previous process ended.
@@ -148,10 +151,22 @@ internal sealed partial class TopicConsumer
 
             // If the topic is recreated from now on, a start at its end would skip its first messages.
             _start = TopicStart.Oldest;
+            _topicId ??= await GetTopicIdAsync().ConfigureAwait(false);
             return page;
         }
         catch (OrdoRejectedException rejection) when (ConsumerCreation.IsMissing(rejection))
         {
+            // Creating a deleted consumer again would undo the deletion, and repeat or skip messages.
+            if (_topicId is not null && _topicId == await GetTopicIdAsync().ConfigureAwait(false))
+            {
+                throw new OrdoRejectedException(
+                    OrdoErrorCode.ConsumerNotFound,
+                    $"The consumer '{_consumer.Name}' of '{_topic.Name}' was deleted while it was running. To "
+                        + "continue, create it again with 'ordo consumer create', or restart the application."
+                );
+            }
+
+            _topicId = null;
             if (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
             {
                 MarkHealthy(); // No message is waiting, so nothing is blocked.
@@ -165,6 +180,9 @@ internal sealed partial class TopicConsumer
             return null;
         }
     }
+
+    private async Task<long?> GetTopicIdAsync() =>
+        (await _topic.GetAsync(cancellationToken: _termEnding).ConfigureAwait(false))?.Id;
 
     /// <summary>Returns false if the handler must not get the first message of a page.</summary>
     private async Task<bool> TryBeginAttemptAsync(TopicMessage message, Attempts earlier)
