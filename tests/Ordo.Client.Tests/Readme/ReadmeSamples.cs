@@ -168,12 +168,12 @@ internal static class ReadmeSamples
         var invoices = client.GetSequence("invoices");
         await invoices.ClosePeriodAsync("2025");
 
-        await foreach (var page in invoices.ListEntryPagesAsync(new RegisterFilter { Period = "2025" }))
+        await foreach (var page in invoices.ListEntryPagesAsync())
         {
             await saveDurably(page.Entries);
         }
 
-        await invoices.TrimAsync(throughPeriod: "2025"); // This also deletes all earlier periods.
+        await invoices.TrimAsync(throughPeriod: "2025"); // Deletes 2025 and all earlier years.
         #endregion
     }
 }
