@@ -36,6 +36,24 @@ public sealed class ConsumerCommandTests(SharedMember shared)
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("lock LOCK -- \"$0\" ")]
+    public async Task Command_runs_under_the_lock_of_the_consumer_even_if_its_caller_holds_it(string wrapper)
+    {
+        await PublishAsync(1);
+        await RunAsync($"consumer create {_topic} mailer");
+        var command = $"{wrapper}consumer watch {_topic} mailer --limit 1 -- \"$0\" lock get LOCK";
+
+        var result = await RunInShellAsync(
+            command.Replace("LOCK", $"{_topic}:consumer:mailer", StringComparison.Ordinal)
+        );
+
+        Assert.StartsWith("holding", result.AssertSuccess()[^1], StringComparison.Ordinal);
+        Assert.Empty(await FetchAsync());
+        await RunAsync($"lock {_topic}:consumer:mailer --no-wait -- true");
+    }
+
+    [Theory]
     [InlineData("topic trim TOPIC --before 3", "'mailer' (2 unread messages)")]
     [InlineData("topic update TOPIC --max-messages 2", "'mailer' (1 unread message)")]
     [InlineData("topic update TOPIC --max-bytes 1", "'mailer' (2 unread messages)")]

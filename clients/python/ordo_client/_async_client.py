@@ -202,13 +202,17 @@ class AsyncOrdoClient(BaseClient):
         about a second, and when the call ends, so a crash can repeat the last ones. The call waits for the topic and
         through outages like watch, and ends only with an exception.
 
+        It waits for the lock "TOPIC:consumer:NAME", so only one process handles messages. After a crash, the next one
+        continues within about 10 seconds. If the lock is lost, the call waits for it again after the current message.
+
         Args:
             handler: Gets one message at a time, in order. AsyncOrdoClient awaits its result, and OrdoClient calls it in
                 the caller's thread. If it raises, so does this call, and the next call starts with that message.
-            lock: A held lock that keeps other processes from handling the same messages. Once it is lost, the call
-                raises OrdoRejectedError with "stale-fencing-token".
+            lock: A held lock to use instead. Once it is lost, the call raises OrdoRejectedError with
+                "stale-fencing-token".
 
         Raises:
+            RuntimeError: If this client holds the consumer's lock, but you have not passed it.
             TypeError: If the handler returns unfinished work, such as a future or a generator.
         """
         if lock is not None and not isinstance(lock, BaseHeldLock):
@@ -216,7 +220,7 @@ class AsyncOrdoClient(BaseClient):
         topic, consumer = check.name("topic", topic), check.name("consumer", consumer)
         check.boolean("must_exist", must_exist)
         handle = _handlers.adapt(handler, can_await=self._runtime_type is AsyncioRuntime)
-        await _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).run(handle, must_exist)
+        await _readers.ConsumerReader(self._current.leases, topic, consumer, lock).run(handle, must_exist)
 
     def lock(
         self, name: str, *, ttl: float = 10, wait: float | None = None

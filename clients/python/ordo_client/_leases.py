@@ -23,6 +23,8 @@ class Lease:
         self.ttl = ttl
         self._renewed_at = requested_at
         self.has_ended = False
+        self.lock_name: str | None = None
+        """The lock that has been granted to this lease."""
 
     @property
     def is_valid(self) -> bool:
@@ -74,6 +76,10 @@ class Leases:
         if lease.runtime.is_obsolete():
             return  # After a fork, the parent still uses the lease.
         await self.invoker.clean_up(Request("DELETE", f"leases/{lease.id}"))
+
+    def holds(self, lock_name: str) -> bool:
+        with self._lock:
+            return any(lease.lock_name == lock_name and lease.is_valid for lease in self._leases)
 
     def end_all(self) -> None:
         """Tells all holders that their locks are lost. Each lock stays taken until its holder stops or it expires."""

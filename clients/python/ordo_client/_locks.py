@@ -143,6 +143,7 @@ class LockAcquirer:
         # The response may have been delayed for so long that the lease has expired.
         if token is None or not lease.is_valid:
             return None
+        lease.lock_name = self._name
         return lease, LockFence(self._name, token)
 
     async def _request_token(self, lease: Lease) -> int | None:

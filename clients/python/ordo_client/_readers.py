@@ -6,9 +6,11 @@ from collections.abc import AsyncGenerator, Awaitable, Callable
 from time import monotonic
 
 from ._attempts import Retry
+from ._consumer_lock import ConsumerLock
 from ._errors import OrdoRejectedError
 from ._http import Request
 from ._invoker import POLL_WAIT, Invoker, logger
+from ._leases import Leases
 from ._locks import BaseHeldLock
 from ._models import Json, RegisterEntry, TopicCursor, TopicMessage, to_message, to_register_entry
 
@@ -43,10 +45,11 @@ async def watch(
 
 
 class ConsumerReader:
-    def __init__(self, invoker: Invoker, topic: str, consumer: str, lock: BaseHeldLock | None) -> None:
-        self._invoker = invoker
+    def __init__(self, leases: Leases, topic: str, consumer: str, lock: BaseHeldLock | None) -> None:
+        self._invoker = leases.invoker
         self._path = f"topics/{topic}/consumers/{consumer}"
         self._lock = lock
+        self._own_lock = ConsumerLock(leases, topic, consumer) if lock is None else None
         self._fence = None if lock is None else lock.fence
         self._finished_ack_id: str | None = None
         """Covers the messages whose handler has returned."""
@@ -61,12 +64,18 @@ class ConsumerReader:
         try:
             self._invoker.runtime.spawn(self._acknowledge_during_slow_handlers())
             while True:
+                if self._own_lock is not None:
+                    await self._own_lock.ensure_held()
                 await self._handle_batch(await self._invoker.poll(fetch), handle)
                 await self._acknowledge(self._invoker.poll)
         finally:
             self._has_ended = True
-            if not self._invoker.runtime.is_obsolete():
-                await self._acknowledge(self._invoker.clean_up)
+            try:
+                if not self._invoker.runtime.is_obsolete():
+                    await self._acknowledge(self._invoker.clean_up)
+            finally:
+                if self._own_lock is not None:
+                    await self._own_lock.release()
 
     async def _handle_batch(self, page: Json, handle: Callable[[TopicMessage], Awaitable[None]]) -> None:
         """A slow handler gets only a part of the page. The next fetch then also shows a move or a replay."""
@@ -76,6 +85,8 @@ class ConsumerReader:
         for message in page["messages"]:
             self._invoker.check_usable()
             self._check_lock()
+            if self._own_lock is not None and not self._own_lock.is_held:
+                break
             await handle(to_message(message))
             self._finished_ack_id = message["ackId"]
             if monotonic() >= self._batch_ends_at:

@@ -656,6 +656,35 @@ class ConsumeTests(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "not acknowledged", self.consume_with_asyncio, forget_to_await)
         self.assertEqual(1, self.get_next_offset())
 
+    def test_consumer_waits_for_its_lock_and_releases_it(self) -> None:
+        def fail(message: Any) -> None:
+            raise EOFError
+
+        name = f"{self.name}:consumer:worker"
+        with ThreadPoolExecutor(1) as pool:
+            with self.client.lock(name, ttl=TIMEOUT):
+                self.assertRaisesRegex(RuntimeError, "already holds", self.client.consume, self.name, "worker", fail)
+                standby = pool.submit(self.consume_with_asyncio, fail)
+                while not call_api("GET", f"locks/{name}").get("waiters"):
+                    self.assertFalse(standby.done())
+                    time.sleep(0.05)
+            self.assertRaises(EOFError, standby.result, TIMEOUT)
+        with self.client.lock(name, wait=0) as held:
+            self.assertTrue(held.is_held)
+
+    def test_consumer_acquires_a_lost_lock_again_and_repeats_nothing(self) -> None:
+        tokens: dict[str, int] = {}
+
+        def handle(message: Any) -> None:
+            self.assertNotIn(message.text, tokens)
+            tokens[message.text] = call_api("GET", f"locks/{self.name}:consumer:worker")["holders"][0]["token"]
+            if message.text == "b":
+                raise EOFError
+            self.client._current.leases.end_all()
+
+        self.assertRaises(EOFError, self.client.consume, self.name, "worker", handle)
+        self.assertGreater(tokens["b"], tokens["a"])
+
     def test_consumer_stops_when_its_lock_ends(self) -> None:
         texts = []
         with contextlib.ExitStack() as scope:

@@ -167,6 +167,10 @@ export class OrdoClient implements AsyncDisposable {
    * a second, and when the call ends, so a crash can repeat the last ones. The call waits for the topic and through
    * outages like {@link watch}, and ends only with an error, such as the reason of its signal.
    *
+   * It waits for the lock `TOPIC:consumer:NAME`, so only one process handles messages. After a crash, the next one
+   * continues within about 10 seconds. If the lock is lost, the call waits for it again after the current message.
+   *
+   * @throws `Error` if this client holds the consumer's lock, but you have not passed it.
    * @throws What the handler throws. The next call then starts with that message.
    */
   async consume(topic: string, consumer: string, handler: MessageHandler, options: ConsumeOptions = {}): Promise<void> {
@@ -174,7 +178,7 @@ export class OrdoClient implements AsyncDisposable {
     check.name('consumer', consumer);
     check.handler('handler', handler);
     check.options(options, { ...topicReadChecks, lock: check.heldLock });
-    await readers.consume(this.#invoker, topic, consumer, handler, options);
+    await readers.consume(this.#leases, topic, consumer, handler, options);
   }
 
   /**

@@ -13,6 +13,8 @@ const checkIntervalMs = 50;
 /** Tracks until when the client may rely on a lease. The clock decides that, and the timer only notifies listeners. */
 export class Lease {
   readonly ended: AbortSignal;
+  /** The lock that has been granted to this lease. */
+  lockName: string | undefined;
   private readonly controller = new AbortController();
   private hasEnded = false;
   private timer: NodeJS.Timeout | undefined;
@@ -97,6 +99,10 @@ export class Leases {
   async delete(lease: Lease): Promise<void> {
     lease.end();
     await this.invoker.cleanUp({ method: 'DELETE', path: `leases/${lease.id}` });
+  }
+
+  holds(lockName: string): boolean {
+    return [...this.leases].some((lease) => lease.lockName === lockName && lease.isValid);
   }
 
   /** Tells all holders that their locks are lost. Each lock stays taken until its holder releases it or it expires. */

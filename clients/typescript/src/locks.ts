@@ -85,6 +85,7 @@ export class LockAcquirer {
   }
 
   private createHeldLock(lease: Lease, token: bigint): HeldLock {
+    lease.lockName = this.name;
     let released: Promise<void> | undefined;
     const release = () => (released ??= this.leases.delete(lease));
     return {

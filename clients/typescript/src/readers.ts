@@ -1,8 +1,10 @@
 // Reads registers and topics page by page.
 import { types } from 'node:util';
 import type { Retry } from './attempts.js';
+import { ConsumerLock } from './consumer-lock.js';
 import { isRejection, warn } from './errors.js';
 import { pollWaitMs, type Invoker } from './invoker.js';
+import type { Leases } from './leases.js';
 import { toMessage, toRegisterEntry, type ConsumerPage, type EntryPage, type MessagePage } from './responses.js';
 import type { Request } from './transport.js';
 import type {
@@ -60,12 +62,14 @@ export async function* watch(
 }
 
 export async function consume(
-  invoker: Invoker,
+  leases: Leases,
   topic: string,
   consumer: string,
   handler: MessageHandler,
   { lock, mustExist, signal }: ConsumeOptions,
 ): Promise<void> {
+  const { invoker } = leases;
+  const ownLock = lock ? undefined : new ConsumerLock(leases, topic, consumer, signal);
   const path = `topics/${topic}/consumers/${consumer}`;
   const fence = lock?.fence;
   const checkLock = () => lock?.lost.throwIfAborted();
@@ -105,6 +109,7 @@ export async function consume(
       for (const message of page.messages) {
         signal?.throwIfAborted();
         checkLock();
+        if (ownLock && !ownLock.isHeld) break;
         await handle(handler, toMessage(message));
         ackId = message.ackId;
         // The timer cannot fire while the handler keeps the event loop busy.
@@ -118,11 +123,16 @@ export async function consume(
 
   try {
     while (true) {
+      await ownLock?.ensureHeld();
       await handleBatch(await invoker.poll<ConsumerPage>(fetch));
       await acknowledgeFinished(signal);
     }
   } finally {
-    if (ackId !== undefined) await invoker.cleanUp({ ...acknowledge, query: { ackId } });
+    try {
+      if (ackId !== undefined) await invoker.cleanUp({ ...acknowledge, query: { ackId } });
+    } finally {
+      await ownLock?.release();
+    }
   }
 }
 

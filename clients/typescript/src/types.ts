@@ -88,8 +88,8 @@ export type MessageHandler = (message: TopicMessage) => unknown;
 
 export interface ConsumeOptions extends TopicReadOptions {
   /**
-   * A held lock that keeps other processes from handling the same messages. Once it is lost, `consume` throws
-   * `OrdoRejectedError` with `stale-fencing-token`.
+   * A held lock to use instead of the consumer's own. Once it is lost, `consume` throws `OrdoRejectedError` with
+   * `stale-fencing-token`.
    */
   lock?: HeldLock;
 }

@@ -228,6 +228,23 @@ async function getNextOffset(topic: string): Promise<number> {
   return ((await response.json()) as { nextOffset: number }).nextOffset;
 }
 
+test('a consumer waits for its lock and releases it', { timeout: timeoutMs }, async () => {
+  await using client = new OrdoClient(url, { timeoutMs });
+  await using rival = new OrdoClient(url, { timeoutMs });
+  const name = await createTopic(client);
+  const lockName = `${name}:consumer:worker`;
+  const held = await rival.lock(lockName, { ttlMs: timeoutMs });
+  await assert.rejects(rival.consume(name, 'worker', String), /already holds/);
+
+  const handle = () => assert.fail(`The rival holds the lock: ${held.isHeld}.`);
+  const standby = assert.rejects(client.consume(name, 'worker', handle), /holds the lock: false/);
+  const getLock = async () => (await (await fetch(`${url}/v1/locks/${lockName}`)).json()) as { waiters?: object[] };
+  while (!(await getLock()).waiters?.length) await setTimeout(50);
+  await held.release();
+  await standby;
+  await (await rival.lock(lockName, { waitMs: 0 })).release();
+});
+
 test('a consumer stops when its lock ends', async () => {
   await using client = new OrdoClient(url, { timeoutMs });
   const name = await createTopic(client);

@@ -160,10 +160,17 @@ internal static class ConsumerCliCommand
             var topic = GetTopic(client, parsed.GetRequiredValue(topicName), parsed.GetValue(fence));
             using var run = new TopicReadRun(parsed, topic, isWatching, parsed.GetValue(limit));
             var consumer = topic.GetConsumer(parsed.GetRequiredValue(name));
+
+            // An operator can use 'fetch --ack' to skip a message while the application holds the lock.
+            var isWorker = program is not null || (isWatching && parsed.GetValue(acknowledge));
+            await using var ownLock =
+                isWorker && parsed.GetValue(fence) is null
+                    ? ConsumerLockWaiter.Create(client, topic.Name, consumer.Name, isWatching)
+                    : null;
             await (
                 program is null
-                    ? run.FetchAsync(consumer, parsed.GetValue(acknowledge))
-                    : run.HandleAsync(consumer, program)
+                    ? run.FetchAsync(consumer, parsed.GetValue(acknowledge), ownLock)
+                    : run.HandleAsync(consumer, program, ownLock)
             );
         });
         return command;
@@ -227,7 +234,7 @@ internal static class ConsumerCliCommand
     {
         var command = new CliCommand(
             "delete",
-            "Deletes a consumer. Stop its application first, which would otherwise start again at the oldest message.",
+            "Deletes a consumer. A running application stops getting messages, and creates it anew at its next start.",
             "ordo consumer delete orders billing"
         );
         return SetConfirmedAction(command, async (parsed, consumer, current, confirmations) =>

@@ -39,14 +39,14 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
     }
 
     /// <param name="acknowledges">Whether to acknowledge each page after printing it.</param>
-    public async Task FetchAsync(ITopicConsumer consumer, bool acknowledges)
+    /// <param name="ownLock">The lock to hold while printing, or null.</param>
+    public async Task FetchAsync(ITopicConsumer consumer, bool acknowledges, ConsumerLock? ownLock)
     {
         var (_, lastOffset) = await BeginAsync(TopicStart.Oldest, mustExist: true);
-        var wait = isWatching ? LongPollTime : TimeSpan.Zero;
         string? unacknowledged = null;
         for (var hasMore = true; hasMore; )
         {
-            var page = await RetryWhileWatchingAsync(() => consumer.FetchAsync(PageSize, wait, after: unacknowledged));
+            var page = await FetchPageAsync(consumer, ownLock, after: unacknowledged);
             hasMore = Print(page.Messages) && (isWatching || !IsLastPage(page, lastOffset));
             unacknowledged = page.AckId ?? unacknowledged;
             if (acknowledges && unacknowledged is { } ackId)
@@ -59,14 +59,13 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
     }
 
     /// <summary>Runs a program for each message, and acknowledges those for which it has succeeded.</summary>
-    public async Task HandleAsync(ITopicConsumer consumer, MessageCommand program)
+    public async Task HandleAsync(ITopicConsumer consumer, MessageCommand program, ConsumerLock? ownLock)
     {
         var (_, lastOffset) = await BeginAsync(TopicStart.Oldest, mustExist: true);
-        var wait = isWatching ? LongPollTime : TimeSpan.Zero;
         CommandException? failure = null;
         while (_remaining > 0)
         {
-            var page = await RetryWhileWatchingAsync(() => consumer.FetchAsync(PageSize, wait));
+            var page = await FetchPageAsync(consumer, ownLock, after: null);
             var isPastEnd = !page.Consumer.Replaying && page.Consumer.NextOffset > lastOffset;
             if (!isWatching && (page.AckId is null || isPastEnd))
             {
@@ -85,6 +84,11 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
 
         async Task<bool> TryHandleAsync(TopicMessage message)
         {
+            if (ownLock is { IsHeld: false })
+            {
+                return false;
+            }
+
             try
             {
                 await program.RunAsync(message);
@@ -115,6 +119,27 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
         {
             StandardError.WriteLine("The consumer was moved, so the last messages were not acknowledged.");
             return false;
+        }
+    }
+
+    /// <summary>Fetches again if the lock is lost meanwhile, because another process can get the same page.</summary>
+    private async Task<ConsumerMessagePage> FetchPageAsync(
+        ITopicConsumer consumer,
+        ConsumerLock? ownLock,
+        string? after
+    )
+    {
+        while (true)
+        {
+            var page = await RetryWhileWatchingAsync(async () =>
+            {
+                await (ownLock?.EnsureHeldAsync() ?? Task.CompletedTask);
+                return await consumer.FetchAsync(PageSize, isWatching ? LongPollTime : TimeSpan.Zero, after);
+            });
+            if (ownLock is null or { IsHeld: true })
+            {
+                return page;
+            }
         }
     }
 

@@ -5,7 +5,7 @@ namespace Ordo.Client;
 /// <summary>Implements <see cref="ITopicConsumer.ConsumeAsync"/> by fetching and acknowledging pages.</summary>
 internal sealed class AcknowledgingReader(
     OrdoClient client,
-    ITopic topic,
+    TopicHandle topic,
     ConsumerHandle consumer,
     Func<TopicMessage, CancellationToken, Task> handler
 )
@@ -18,6 +18,7 @@ internal sealed class AcknowledgingReader(
     {
         // The read counts as one wait even between its fetches, so that a newer subscription cannot take its place.
         using var counted = client.MessageWaits.Enter();
+        var ownLock = topic.Fence is null ? CreateLock(cancellationToken) : null;
         if (await consumer.GetAsync(cancellationToken).ConfigureAwait(false) is null)
         {
             await ConsumerCreation
@@ -25,15 +26,45 @@ internal sealed class AcknowledgingReader(
                 .ConfigureAwait(false);
         }
 
-        while (true)
+        try
         {
-            var page = await RetryAsync(FetchAsync, cancellationToken).ConfigureAwait(false);
-            await HandlePageAsync(page, cancellationToken).ConfigureAwait(false);
-            cancellationToken.ThrowIfCancellationRequested();
+            while (true)
+            {
+                await (ownLock?.EnsureHeldAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                var page = await RetryAsync(FetchAsync, cancellationToken).ConfigureAwait(false);
+                await HandlePageAsync(page, ownLock, cancellationToken).ConfigureAwait(false);
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            if (ownLock is not null)
+            {
+                await ownLock.DisposeAsync().ConfigureAwait(false);
+            }
         }
     }
 
-    private async Task HandlePageAsync(ConsumerMessagePage page, CancellationToken cancellationToken)
+    private ConsumerLock CreateLock(CancellationToken cancellationToken)
+    {
+        var name = ConsumerLock.GetName(topic.Name, consumer.Name);
+        if (client.Leases.CopyLeases().Exists(lease => lease.LockName == name && lease.IsValid))
+        {
+            throw new InvalidOperationException(
+                $"This client already holds the lock '{name}', so the read would wait for itself. If you have acquired "
+                    + "the lock, get the consumer from topic.WithFence(held.Fence). Otherwise, end the other read."
+            );
+        }
+
+        var options = new LockOptions { Value = $"{Environment.MachineName}:{Environment.ProcessId}" };
+        return new ConsumerLock(() => RetryAsync(client.GetLock(name, options).AcquireAsync, cancellationToken));
+    }
+
+    private async Task HandlePageAsync(
+        ConsumerMessagePage page,
+        ConsumerLock? ownLock,
+        CancellationToken cancellationToken
+    )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         ExceptionDispatchInfo? handlerFailure = null;
@@ -51,6 +82,11 @@ internal sealed class AcknowledgingReader(
 
         async Task<bool> TryHandleAsync(TopicMessage message)
         {
+            if (ownLock is { IsHeld: false })
+            {
+                return false;
+            }
+
             try
             {
                 cancellationToken.ThrowIfCancellationRequested();

@@ -3,8 +3,8 @@ namespace Ordo.Client;
 /// <summary>A named position in a topic. The cluster stores it, so that any process can continue from there.</summary>
 /// <remarks>
 /// <para>
-/// Delivery is at least once. Processes that read for the same consumer get the same messages. Most applications use
-/// <c>AddOrdoConsumer</c>, which keeps one process active, retries failed messages and handles dead letters.
+/// Delivery is at least once. <see cref="ConsumeAsync"/> keeps one process active. Most applications use
+/// <c>AddOrdoConsumer</c>, which also retries failed messages and handles dead letters.
 /// </para>
 /// <para>
 /// The user needs the read permission on the topic. All methods except <see cref="GetAsync"/> also need the write
@@ -53,17 +53,28 @@ public interface ITopicConsumer
 
     /// <summary>Passes each message to a handler, and acknowledges it once the handler has returned.</summary>
     /// <remarks>
+    /// <para>
     /// A missing consumer is created, after waiting for its topic if necessary. The handler gets one message at a time,
     /// in order. Finished messages are acknowledged together within about a second, and when the read ends, so the last
     /// ones can be delivered again after a crash. Once it has begun, the read waits through outages and follows moves.
+    /// </para>
+    /// <para>
+    /// The read waits for the lock <c>TOPIC:consumer:NAME</c>, so only one process handles messages. After a crash, the
+    /// next one continues within about 10 seconds. If the lock is lost, the read waits for it again after the current
+    /// message. To use a lock of your own instead, get the consumer from <see cref="ITopic.WithFence"/>.
+    /// </para>
     /// </remarks>
     /// <param name="handler">
     /// Processes a message. If it throws, the read ends with that exception, and the next read repeats the message.
     /// </param>
     /// <param name="cancellationToken">
-    /// Ends the read, and is passed to the handler. Under a lock, pass <see cref="IHeldLock.Lost"/>.
+    /// Ends the read, and is passed to the handler. Under your own lock, pass <see cref="IHeldLock.Lost"/>.
     /// </param>
     /// <returns>A task that ends only with an exception, such as a cancellation.</returns>
+    /// <exception cref="ArgumentException">
+    /// There is no fence, and the names of the topic and the consumer together exceed 190 characters.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">There is no fence, but this client holds the lock.</exception>
     /// <exception cref="OrdoRejectedException">
     /// The consumer or topic was deleted, the fence is stale, or the client already has 400 subscriptions and calls
     /// that wait for messages.
@@ -131,7 +142,10 @@ public interface ITopicConsumer
     /// Only a reader who may fetch for this consumer gets the header <c>error</c>.
     /// </remarks>
     /// <param name="ackId">The ack ID of the message.</param>
-    /// <param name="deadLetterTopic">Another topic, which the user may write to. It is created if necessary.</param>
+    /// <param name="deadLetterTopic">
+    /// Another topic, which the user may write to. It is created if necessary. From feature level 2, it is rejected
+    /// while dead letters of this consumer await a replay in a different topic.
+    /// </param>
     /// <param name="attempts">The number of failed attempts.</param>
     /// <param name="errorMessage">Why the last attempt failed. It is truncated to 256 characters.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>

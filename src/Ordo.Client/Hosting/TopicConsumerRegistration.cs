@@ -9,11 +9,8 @@ internal sealed record TopicConsumerRegistration(
     string? ServiceKey
 )
 {
-    /// <summary>
-    /// Members know this form, so that a permission on the consumer covers the lock. The consumer's name has no colon,
-    /// so different consumers cannot have the same lock.
-    /// </summary>
-    public string LockName => $"{Topic}:consumer:{Name}";
+    /// <summary>The consumer's name has no colon, so different consumers cannot have the same lock.</summary>
+    public string LockName => ConsumerLock.GetName(Topic, Name);
 
     public static void CheckArguments(string topic, string name, TopicConsumerOptions options)
     {

@@ -32,6 +32,9 @@ internal sealed class ClientLease
     /// <summary>Whether the application holds a lock or an ephemeral node of this lease.</summary>
     public bool IsProtectingWork { get; private set; }
 
+    /// <summary>The lock that the application holds with this lease, or null.</summary>
+    public string? LockName { get; set; }
+
     public TimeSpan ExpiresAt
     {
         get
@@ -73,6 +76,7 @@ internal sealed class ClientLease
         lock (_lock)
         {
             IsProtectingWork = false;
+            LockName = null;
             if (IsValid)
             {
                 _lostSource = new CancellationTokenSource();

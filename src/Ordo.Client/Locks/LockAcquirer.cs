@@ -95,6 +95,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             if (!IsTooLateForJob && lease.TryBeginWork())
             {
                 mustCloseLease = false;
+                lease.LockName = name;
                 return (IsFinal: true, new HeldLock(client, lease, new LockFence(name, token.Value)));
             }
         }

@@ -113,6 +113,15 @@ public sealed class TopicAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_permission_on_a_consumer_covers_the_lock_of_a_read()
+    {
+        var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");
+        await GrantWriteAsync("orders/billing");
+
+        Assert.Single(await topic.GetConsumer("billing").FailAtMessageAsync(1));
+    }
+
+    [Fact]
     public async Task Even_a_short_read_of_the_client_reports_a_forbidden_consumer()
     {
         var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");

@@ -485,6 +485,104 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_one_read_handles_messages_and_another_continues_when_it_ends()
+    {
+        var handled = new Inbox<(int Reader, string Text)>();
+        using var first = CancellationTokenSource.CreateLinkedTokenSource(TestToken);
+        using var second = CancellationTokenSource.CreateLinkedTokenSource(TestToken);
+        CancellationTokenSource[] stops = [first, second];
+        Task[] reads = [ConsumeAsync(0), ConsumeAsync(1)];
+        await PublishAsync("a");
+        var (active, _) = await handled.NextAsync();
+        await _harness.WaitForStandbyAsync(LockName);
+
+        await stops[active].CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reads[active]);
+        await PublishAsync("b");
+
+        Assert.Equal((1 - active, "b"), await handled.NextAsync());
+        await stops[1 - active].CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reads[1 - active]);
+
+        Task ConsumeAsync(int reader) =>
+            Billing.ConsumeAsync(
+                (message, _) =>
+                {
+                    handled.Add((reader, message.Text));
+                    return Task.CompletedTask;
+                },
+                stops[reader].Token
+            );
+    }
+
+    [Fact]
+    public async Task Read_that_loses_its_lock_acquires_it_again_and_repeats_nothing()
+    {
+        await PublishAsync("a", "b");
+        List<(string Text, long? Token)> handled = [];
+
+        await Assert.ThrowsAsync<EndOfStreamException>(() => Billing.ConsumeAsync(HandleAsync, TestToken));
+
+        Assert.Equal(["a", "b"], handled.Select(entry => entry.Text));
+        Assert.True(handled[1].Token > handled[0].Token);
+
+        async Task HandleAsync(TopicMessage message, CancellationToken token)
+        {
+            var state = await _harness.Client.GetLock(LockName).GetAsync(cancellationToken: token);
+            handled.Add((message.Text, state.Holders[0].Token));
+            await (message.Text == "a" ? _harness.Member.LoseLockAsync(LockName) : throw new EndOfStreamException());
+        }
+    }
+
+    [Fact]
+    public async Task Caller_that_holds_the_lock_must_pass_its_fence()
+    {
+        await PublishAsync("a");
+        await using var held = await _harness.Client.GetLock(LockName).AcquireAsync(TestToken);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Billing.ConsumeAsync((_, _) => Task.CompletedTask, TestToken)
+        );
+
+        Assert.Single(await Orders.WithFence(held.Fence).GetConsumer("billing").FailAtMessageAsync(1));
+    }
+
+    [Fact]
+    public async Task Deleted_consumer_is_reported_instead_of_being_created_again()
+    {
+        await PublishAsync("a", "b");
+        var host = await StartConsumerAsync();
+        var delivery = await ExpectAsync("a");
+
+        await Billing.DeleteAsync(TestToken);
+        delivery.Succeed();
+
+        await WaitForHealthAsync(host, "was deleted while it was running");
+        Assert.Null(await Billing.GetAsync(TestToken));
+        await Billing.CreateAsync(2, TestToken);
+        await ExpectAsync("b");
+    }
+
+    [Fact]
+    public async Task Backlog_in_an_earlier_dead_letter_topic_is_reported_until_it_is_replayed()
+    {
+        await PublishAsync("a", "b");
+        await Billing.CreateAsync(cancellationToken: TestToken);
+        var page = await Billing.FetchAsync(cancellationToken: TestToken);
+        await Billing.DeadLetterAsync(page.Messages[0].AckId!, "old", 1, "Failed.", TestToken);
+        var host = await StartConsumerAsync(WithDeadLetters);
+
+        await FailAsync("b", times: 2);
+
+        var retry = await ExpectAsync("b");
+        await WaitForHealthAsync(host, "dead letters in another topic");
+        await Billing.ReplayAsync(cancellationToken: TestToken);
+        retry.Fail();
+        await ExpectAsync("a");
+        Assert.Equal("b", (await GetDeadLetterAsync()).Text);
+    }
+
+    [Fact]
     public void Invalid_registrations_are_rejected()
     {
         AssertRejected("a:b", new());
@@ -503,6 +601,13 @@ public sealed class TopicConsumerTests : IAsyncLifetime
 
     private static async Task<HealthStatus> GetHealthAsync(IHost host) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestToken)).Status;
+
+    private static Task WaitForHealthAsync(IHost host, string text) =>
+        Eventually.TrueAsync($"the health check says '{text}'", async () =>
+        {
+            var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestToken);
+            return report.Entries["ordo-consumers"].Description?.Contains(text, StringComparison.Ordinal) is true;
+        });
 
     private Task<IHost> StartConsumerAsync(TopicConsumerOptions? options = null) =>
         _harness.StartHostAsync(services =>
