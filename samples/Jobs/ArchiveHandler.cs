@@ -7,11 +7,10 @@ internal sealed class ArchiveHandler(IOrdoClient ordo, IHeldLock held) : ITopicM
 {
     public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
     {
-        // After a crash, the last report can be delivered again. The idempotency key prevents a second copy.
+        // After a crash, a report can be delivered again. Its name as the idempotency key prevents a second copy.
         var report = message.Text;
-        var key = $"{message.TopicId}:{message.Offset}";
         var archive = ordo.GetTopic("archive").WithFence(held.Fence);
-        await archive.PublishAsync(report, idempotencyKey: key, cancellationToken: cancellationToken);
+        await archive.PublishAsync(report, idempotencyKey: report, cancellationToken: cancellationToken);
         Console.WriteLine($"archived {report}");
     }
 }

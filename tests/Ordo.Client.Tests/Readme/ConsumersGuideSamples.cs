@@ -20,7 +20,7 @@ internal static class ConsumersGuideSamples
         public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
         {
             var bills = client.GetTopic("bills").WithFence(held.Fence);
-            var key = $"{message.TopicId}:{message.Offset}"; // The same for a repeated delivery.
+            var key = $"bill-{message.Text}"; // Each message is the ID of an order.
             await bills.PublishAsync(message.Text, idempotencyKey: key, cancellationToken: cancellationToken);
         }
     }
