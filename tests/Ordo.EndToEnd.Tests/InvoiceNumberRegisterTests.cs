@@ -88,7 +88,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
                 await retryClient
                     .GetSequence("invoices")
                     .NextNumberAsync(
-                        new DateOnly(2028, 1, 1),
+                        firstInvoice.Date,
                         firstInvoice.IdempotencyKey,
                         cancellationToken: TestCancellationToken
                     )
