@@ -3,6 +3,7 @@
 No error quotes a part of the connection string. After a typing mistake, any part can contain the token.
 """
 
+import codecs
 import contextlib
 import ipaddress
 import os
@@ -113,11 +114,14 @@ class TokenFile:
 
     def _read(self) -> str:
         try:
-            token = self._path.read_text("ascii", errors="replace").strip()
+            data = self._path.read_bytes()
         except OSError as error:
             if error.errno is None:
                 raise  # It comes from a signal handler.
             raise ValueError(f"Invalid token_file ({error.strerror}). Use the path of a readable file.") from None
+        # Notepad and PowerShell can start a file with a byte order mark.
+        is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+        token = data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace").strip()
         if not TOKEN.fullmatch(token):
             raise ValueError("Invalid token_file. Use a file with one line of ASCII characters.")
         return token

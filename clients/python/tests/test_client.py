@@ -459,6 +459,14 @@ class TokenTests(unittest.TestCase):
             self.client.next_id("a")
         self.assertEqual({"Bearer b"}, set(headers))
 
+    def test_file_may_start_with_a_byte_order_mark(self) -> None:
+        headers = []
+        self.member.on_request = lambda request: headers.append(request.headers["Authorization"])
+        for encoding in ["utf-8", "utf-16-le", "utf-16-be"]:
+            self.file.write_bytes("\ufeffb\r\n".encode(encoding))
+            self.connect(token_file=self.file).next_id("a")
+        self.assertEqual({"Bearer b"}, set(headers))
+
     def test_token_of_a_file_needs_tls_except_on_loopback(self) -> None:
         self.assertRaisesRegex(ValueError, "without TLS", OrdoClient, "ordo1:7410", token_file=self.file)
 

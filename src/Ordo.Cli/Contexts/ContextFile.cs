@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Files;
 using Ordo.CommandLine;
+using Ordo.Server.Options;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Contexts;
@@ -52,7 +53,7 @@ internal sealed partial record ContextFile(Dictionary<string, CliContext> Contex
 
         try
         {
-            var file = JsonSerializer.Deserialize(File.ReadAllText(FilePath), FileJsonContext.Default.ContextFile);
+            var file = JsonSerializer.Deserialize(JsonFileText.Read(FilePath), FileJsonContext.Default.ContextFile);
             return file is { Contexts: not null } && file.Contexts.Values.All(context => context is not null)
                 ? file
                 : throw new JsonException("The field 'contexts' must map each name to an object.");
@@ -63,7 +64,9 @@ internal sealed partial record ContextFile(Dictionary<string, CliContext> Contex
         }
         catch (JsonException failure)
         {
-            throw new CommandException($"The file '{FilePath}' is invalid. Repair or delete it. {failure.Message}");
+            throw new CommandException(
+                $"The file '{FilePath}' is invalid. Repair or delete it. {JsonFileText.Describe(failure)}"
+            );
         }
     }
 

@@ -310,6 +310,21 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.DoesNotContain('\n', missing.Message + malformed.Message);
     }
 
+    [Theory]
+    [InlineData("{\n\"data\": \"/srv/café\"}", "Line 2: The text is not valid UTF-8.")]
+    [InlineData("{\n\n not json}", "Line 3: ")]
+    public void Error_in_the_file_names_its_line_counted_from_1(string text, string expected)
+    {
+        File.WriteAllText(_temporaryFolder["ordo.json"], text, System.Text.Encoding.Latin1);
+
+        var failure = Assert.Throws<ConfigurationException>(() =>
+            ServerConfiguration.Read(_temporaryFolder["ordo.json"], [])
+        );
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("LineNumber", failure.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Allows_comments_in_the_file()
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.Configuration.Json;
@@ -155,7 +156,13 @@ internal sealed class ServerConfiguration
 
         try
         {
-            return new ServerConfiguration(builder.Build(), path);
+            var root = builder.Build();
+            if (path is not null)
+            {
+                _ = JsonFileText.Read(path); // The configuration provider silently replaces invalid bytes.
+            }
+
+            return new ServerConfiguration(root, path);
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -164,10 +171,10 @@ internal sealed class ServerConfiguration
             );
         }
         catch (Exception failure)
-            when (failure is InvalidDataException or FormatException or UnauthorizedAccessException)
+            when (failure is InvalidDataException or FormatException or JsonException or UnauthorizedAccessException)
         {
             var cause = failure.InnerException?.InnerException ?? failure.InnerException ?? failure;
-            throw new ConfigurationException($"'{path}' cannot be read: {cause.Message}");
+            throw new ConfigurationException($"'{path}' cannot be read: {JsonFileText.Describe(cause)}");
         }
     }
 
