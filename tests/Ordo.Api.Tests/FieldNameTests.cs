@@ -56,6 +56,8 @@ public sealed class FieldNameTests
         // These become a ResumePlan.
         "RejectedNumber",
         "ResumeCounter",
+        // Only the CLI and the console check files of numbers.
+        "NumberDifference",
         // A client reads the audit log as a topic.
         "AuditRecord",
         // The client manages its session itself.

@@ -1,5 +1,4 @@
 using System.Text;
-using Ordo.Cli.Files;
 using Ordo.Server.Features;
 using Ordo.StateMachine;
 
@@ -7,59 +6,211 @@ namespace Ordo.Cli.Tests;
 
 public sealed class NumberFileTests
 {
+    private const string Format = "R-{id}";
+
     [Theory]
-    [InlineData("\uFEFFA1\r\n A,2 \r\nNULL\n\"A\"\"3\"", "A1|A,2|NULL|A\"3")]
-    [InlineData("NULL\nnumber\n", "NULL|number")]
-    [InlineData("Invoice\nA,1\n", "A,1")]
-    [InlineData("sequence,number\nbills,A1\nsequence,number\nbills,A2\n", "A1|A2")]
-    [InlineData("\"A,1\"\nA,2\n", "A,1|A,2")]
-    [InlineData("bills,draft\nbills,A,1\n", "draft|A,1")]
-    [InlineData("number;5\n \"bills\" ; \"A;1\" \n", "A;1")]
-    [InlineData("note\tNumber\tSequence\n\tA,1\tbills\nx\tB1\tother\n", "A,1")]
-    [InlineData("number,total\n27-1,12,5\n\"27-2,12\",5\n27-3\n", "error 2|27-2,12|error 4")]
-    [InlineData("A1\n\"A2\nA3\n\"A\"4\nA5\rA6\n", "A1|error 2|A3|error 4|error 5")]
-    [InlineData("'+1\n", "'+1")]
-    public void Each_row_is_a_whole_number_or_an_error(string file, string expected) =>
-        Assert.Equal(expected, Read(new("bills"), file));
+    [InlineData("R-1\nR-2")]
+    [InlineData("\uFEFFR-1\r\n\uFEFF\"R-2\"\r\n")]
+    [InlineData("date,number\r2026-12-31,R-1\r2026-12-31,R-2\r")]
+    [InlineData("bills,R-1\nother,R-7\nbills,none\nbills,R-2\n")]
+    [InlineData("name,max\nbills,R-1\nother,R-7\nbills,R-2\n")]
+    [InlineData("bills|R-1|a\nother|R-7|b\nbills|R-2|a\n")]
+    [InlineData("2026-12-31,R-1\n2026-12-31,R-2\n")]
+    [InlineData("Sales 2026\nR-1\nR-2\nExported on 2027-01-09\n")]
+    [InlineData("Invoices R-1 to R-2,,\nPeriod,2026,\n,,\nNo.,Date,Net 19%\nR-1,x,1\nR-2,x,2\nTotal,,3\n")]
+    [InlineData("Details,,Values\ndate,Number,net\n,,EUR\nx,R-1,1\nx,R-2,2\nTotal:,2,3\n")]
+    [InlineData("sep=;\nName, first name;Invoice\nDoe, Jo;R-1\nRoe, Al;R-2\n")]
+    [InlineData("#TYPE System.Data.DataRow\r\n\"number\",\"date\"\r\n\"R-1\",\"x\"\r\n\"R-2\",\"x\"\r\n")]
+    [InlineData(" no  | net \n-----+-----\n R-1 |   5\n     |   6\n R-2 |   7\n(3 rows)\n\nTime: 0.4 ms\n")]
+    [InlineData("+-----+\n| no  |\n+-----+\n| R-1 |\n| R-2 |\n+-----+\n2 rows in set (0.00 sec)\n")]
+    [InlineData("number\nNULL\nR-1\n\\N\nDraft\nR-2\nnumber\n(1 row)\n")]
+    [InlineData("a b\t\u00A0R-1 \nc d\t \"R-2\" \n")]
+    [InlineData("=\"R-1\",a\n'R-2,b\n")]
+    [InlineData("=\"R-1\",\"two\nlines\"\nR-2,b\n")]
+    [InlineData("note,number\n\"a\r\nb, c\",R-1\n12\" pipe,R-2\n")]
+    [InlineData("number,note,net\nR-1,\"Big\" Ltd,5\nR-2,\"Replaces\nR-1\",5\n")]
+    [InlineData("number,credits\nR-1,\nR-2,R-1\n")]
+    [InlineData("sequence,number\nbills,R-1\nNUMBER,SEQUENCE\nR-2,bills\n")]
+    [InlineData("Invoice,Date\nR-1,x\nDate,Invoice\nx,R-2\n")]
+    [InlineData("bills,R-1\nsequence,number,tenant\nbills,R-2,a\n")]
+    [InlineData("sequence,number,tenant\nbills,R-1,a\nbills,R-2\n")]
+    [InlineData("Type,No,Net\nInvoice,R-1,5\nCredit,R-2,5,,\n")]
+    public void Layout_gives_the_numbers_of_its_clean_form(string file) => Assert.Equal("R-1|R-2", Check(file));
+
+    [Theory]
+    [InlineData("X-9\nR-1\nR-1-A\n", "X-9|R-1|R-1-A")]
+    [InlineData("Field 1;Text\nX-9;a\nDRAFT;b\nR-1;c\n", "X-9|R-1")]
+    [InlineData("X-9,a\nR-1,b\n", "X-9|R-1")]
+    public void Foreign_numbers_are_kept(string file, string expected) => Assert.Equal(expected, Check(file));
+
+    [Theory]
+    [InlineData("", "has no numbers")]
+    [InlineData("number\n", "has no number of 'bills'")]
+    [InlineData("number\nX-1\n", "Its format is R-{id}, but line 2 has 'X-1'")]
+    [InlineData("a,b,c\n1,X-1,3\n", "No column of the first 2 rows has a number in the format R-{id}")]
+    [InlineData("other,R-1\n", "names only other sequences")]
+    [InlineData("PK\u0003\u0004", "workbook")]
+    [InlineData("<?xml version=\"1.0\"?>\nR-1\n", "XML")]
+    [InlineData("R\0-\01\0\n\0", "UTF-16")]
+    [InlineData("R-1\nR-2\uFFFD\n", "Line 2 has 'R-2\uFFFD', which has another encoding")]
+    [InlineData("R-1,a\n\nR-2,\"b\nR-3,c\n", "Line 3 has a quote that is not closed")]
+    [InlineData("R-1,\"a\nR-2,\"b\"\n", "Line 1 has a quote that is not closed")]
+    [InlineData("R-1,a\nR-2,\"b\nR-3,12\"\n", "Line 2 has a quote that is not closed")]
+    [InlineData("R-1,a\rR-2,b\rR-3,\"c\r", "Line 3 has a quote that is not closed")]
+    [InlineData("R-1,5\",\"a\nR-2,b,c\n", "Line 1 has a quote that is not closed")]
+    [InlineData("=\"R-1\",\"a\nX-2,b\n", "Line 1 has a quote that is not closed")]
+    [InlineData("bills,R-1\nBills,R-1\n", "Line 2 names 'Bills', which differs from 'bills' only in letter case")]
+    [InlineData("bills,R-1\nR-2,bills\n", "Line 2 has its columns in another order")]
+    [InlineData("bills,R-1\n,R-2\n", "Line 2 has a number, but '' is not a sequence")]
+    [InlineData("number,Number\nR-1,R-2\n", "several columns with the title 'number'. Choose the column")]
+    [InlineData("No,Credits\nR-1,\nR-2,R-1\n", "--column: 'No', 'Credits'.")]
+    [InlineData("number,Invoice\n1,R-1\n", "--column: 'number', 'Invoice'.")]
+    [InlineData("number,date\nR-1,x\nx,R-2\n", "Line 3 shows that several columns")]
+    [InlineData("number,date\nR-1,x\nR-2;x\n", "Line 3 has 1 instead of 2 columns")]
+    [InlineData("R-1\nx;R-2\n", "Line 2 has 2 instead of 1 columns")]
+    [InlineData("R-1\nR-\u200B2\n", "an invisible one")]
+    [InlineData("R-1,a\nR-2,bR-3,c\n", "Line 2 has 3 instead of 2 columns")]
+    [InlineData("R-1\nR-2R-3\n", "Line 2 has 'R-2R-3'")]
+    [InlineData("R-1   Ada   5\n", "Line 1 has 'R-1   Ada   5', which has other text")]
+    [InlineData("Last invoice,R-2\ndate,number\nx,R-1\n", "Line 1 seems to have a number, but is above the header")]
+    [InlineData("name,date,no\nother,x,R-1\nbills,x,R-1\n", "give it the title 'sequence'")]
+    public void Doubtful_file_is_an_error_that_names_the_cause(string file, string cause) =>
+        AssertRejected(cause, () => Check(file));
+
+    [Theory]
+    [InlineData("number\n7\n", "Line 2 has '7', which lacks the leading zeros")]
+    [InlineData("No,Name\n10000,a\n9999,b\n", "Line 3 has '9999', which lacks the leading zeros")]
+    [InlineData("No,Zip\n7,10115\n", "--column: 'No', 'Zip'.")]
+    [InlineData("number\n00007\n1.2E+11\n", "Line 3 has '1.2E+11', which is formatted as a quantity")]
+    [InlineData("name,number\na,00007\nTotal,12345\n", "Line 3 seems to be a total")]
+    [InlineData("number,zip\n00007,10115\nzip,invoice\n10115,00008\n", "Line 3 seems to be a header")]
+    public void Numbers_of_digits_are_not_confused_with_other_values(string file, string cause) =>
+        AssertRejected(cause, () => Check(file, "{id:00000}"));
+
+    [Theory]
+    [InlineData("Credits", "R-1")]
+    [InlineData("no", "R-1|R-2")]
+    [InlineData("1", "R-1|R-2")]
+    public void Chosen_column_decides(string column, string expected) =>
+        Assert.Equal(expected, Check("No,Credits\nR-1,\nR-2,R-1\n", column: column));
+
+    [Theory]
+    [InlineData("A,{id}", "A,1\nA,2\n", "A,1|A,2")]
+    [InlineData("'{id}", "'1\n", "'1")]
+    [InlineData("Invoice {id}", "Invoice 1\nCredit 2\n", "Invoice 1|Credit 2")]
+    [InlineData("{series}-{id}", "Date,No\n2026-12-31,A-1\n", "A-1")]
+    [InlineData("{id:000}", "No,Date\n=\"001\",2026-12-31\n'002,2026-12-31\n", "001|002")]
+    public void Format_decides_what_a_number_is(string format, string file, string expected) =>
+        Assert.Equal(expected, Check(file, format));
+
+    [Theory]
+    [InlineData("bills,R-1\nbills,\n,\nbills,NULL\norders,17\nlater,none\n", null, "bills R-1|orders 17|later ")]
+    [InlineData("sequence,number,tenant\nbills,\"R-1\",\"a\"\norders,17\n", null, "bills R-1|orders 17")]
+    [InlineData("name,date,no\nbills,2026-12-31,R-1\nlater,2026-12-31,L-1\n", null, "bills R-1|later L-1")]
+    [InlineData("later,BILL1\nbills,R-1\ntotal,7\n", null, "later BILL1|bills R-1|total 7")]
+    [InlineData("?column?|max\nlater|7\n(1 row)\n", null, "later 7")]
+    [InlineData("sequence,number,net\norders,17,500\nnet,number,sequence\n9,18,orders\n", null, "orders 17|orders 18")]
+    [InlineData("Order,Date\n17,2026-12-31\n", "orders", "orders 17")]
+    [InlineData("bills,R-1\norders,17\n", "orders", "bills R-1|orders 17")]
+    public void Resume_reads_all_sequences(string file, string? sequence, string expected) =>
+        Assert.Equal(expected, Resume(file, sequence));
+
+    [Theory]
+    [InlineData("R-1\n", null, "--sequence")]
+    [InlineData("sequence,number,number\norders,17,12345\n", null, "--column: '2', '3'.")]
+    [InlineData("sequence,net,id\norders,17,12345\n", null, "--column: 'net', 'id'.")]
+    [InlineData("Quantity,Order\n1,12345\n", "orders", "--column: 'Quantity', 'Order'.")]
+    [InlineData("sequence,number,note\norders,999,a\norders,12,345\n", null, "can be 12 or 12,345")]
+    [InlineData("orders,999\norders,12,345\n", null, "Line 2 has 3 instead of 2 columns")]
+    [InlineData("orders,17\n18,orders\n", null, "Line 2 has its columns in another order")]
+    [InlineData("orders,17\nlater;18\n", null, "Line 2 has 1 instead of 2 columns")]
+    [InlineData("orders,17\norders 18\n", null, "Line 2 has 1 instead of 2 columns")]
+    [InlineData("orders,17\nbil\n", null, "Line 2 has 1 instead of 2 columns")]
+    [InlineData("orders,17\nbills,R-", null, "cut off")]
+    [InlineData("later,7\nsequence,number\norders,17\n", null, "above the header")]
+    public void Resume_takes_no_doubtful_number(string file, string? sequence, string cause) =>
+        AssertRejected(cause, () => Resume(file, sequence));
 
     [Fact]
-    public void Skipped_rows_are_counted()
+    public void Rows_after_the_start_of_a_long_file_are_checked_too()
     {
-        var reader = new NumberFileReader("bills");
+        var start = "No,Credits\n" + string.Concat(Enumerable.Range(1, 50_000).Select(id => $"R-{id},\n"));
 
-        Assert.Equal("A1", Read(reader, "\n?column?,max\nother,7\nbills,\nbills,none\nbills,A1"));
-        Assert.True(reader is { HasHeader: true, EmptyRowCount: 3, OtherSequenceRowCount: 1, MayBeCutOff: true });
+        Assert.EndsWith("|R-49999|R-50000", Check(start), StringComparison.Ordinal);
+        AssertRejected("Line 50002 shows that several columns", () => Check($"{start}R-50001,R-7\n"));
+        AssertRejected("Line 50002 has a quote that is not closed", () => Check($"{start}R-50001,\"\n{start}"));
     }
 
     [Fact]
-    public void Long_line_and_missing_sequence_are_errors() =>
-        Assert.Equal("error 1|error 2|3", Read(new(null), $"a,1{new string(' ', 20_000)}0\n2\na,3\n"));
+    public void Skipped_rows_are_reported()
+    {
+        var reader = CreateReader(Format, column: null);
+        Read(reader, "Sales\n\nsequence,number\nother,7\nother,R-7\nbills,\nbills,R-1"u8.ToArray());
+
+        Assert.Equal(
+            [
+                "Rows that are titles or totals: 1 (line 1).",
+                "Rows without a number: 1 (line 6).",
+                "Rows of other sequences: 1 (line 4).",
+                "Rows of other sequences whose numbers have the same format: 1 (line 5).",
+                "The file does not end with a line break. Check that it was not cut off.",
+            ],
+            reader.Notes
+        );
+    }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Export_of_the_register_is_read_back(bool semicolons)
     {
+        const string number = "+A,-\";=\\u0041-1";
         var csv = new RegisterCsvFormat(semicolons, HasByteOrderMark: true);
-        var file = csv.Header + csv.FormatLine(Enumerable.Repeat("+A,-\";=1", 16));
 
-        Assert.Equal("+A,-\";=1", Read(new("bills"), file));
+        Assert.Equal(
+            number,
+            Check(csv.Header + csv.FormatLine(Enumerable.Repeat(number, 16)), $"{number[..^1]}{{id}}")
+        );
     }
 
     [Fact]
-    public void File_can_be_UTF16()
+    public void Byte_order_mark_selects_the_encoding_and_other_bytes_matter_only_in_numbers()
     {
-        var path = Path.GetTempFileName();
-        File.WriteAllText(path, "bills\tÄ1\r\n", Encoding.Unicode);
-        var rows = NumberFileInput.Read(path).ToList();
-        File.Delete(path);
+        Assert.Equal("Nº1", ReadBytes(Encoding.Unicode, "\uFEFFbills\tNº1\r\n", "Nº{id}"));
+        Assert.Equal("Nº1", ReadBytes(Encoding.BigEndianUnicode, "\uFEFFNº1\r\n", "Nº{id}"));
+        Assert.Equal("R-1", ReadBytes(Encoding.Latin1, "Kunde;Nº\r\nCafé;R-1\r\n", Format));
+        AssertRejected("Windows-1252", () => ReadBytes(Encoding.Latin1, "Kunde;Nº\r\nCafé;Nº1\r\n", "Nº{id}"));
 
-        Assert.Equal(new NumberRow(1, "bills", "Ä1", Error: null, HasLineBreak: true), Assert.Single(rows));
+        static string ReadBytes(Encoding encoding, string file, string format) =>
+            Assert.Single(Read(CreateReader(format, column: null), encoding.GetBytes(file))).Number!;
     }
 
-    private static string Read(NumberFileReader reader, string file)
+    private static void AssertRejected(string cause, Func<string> read) =>
+        Assert.Contains(cause, Assert.Throws<NumberFileException>(read).Message, StringComparison.Ordinal);
+
+    private static NumberFileReader CreateReader(string format, string? column) =>
+        new(NumberFileOptions.ForOneSequence("bills", new NumberShape([format]), column));
+
+    private static string Check(string file, string format = Format, string? column = null) =>
+        string.Join('|', Read(CreateReader(format, column), Encoding.UTF8.GetBytes(file)).Select(row => row.Number));
+
+    private static string Resume(string file, string? sequence)
     {
-        using var input = new StringReader(file);
-        return string.Join('|', reader.Read(input).Select(row => row.Error is null ? row.Number : $"error {row.Line}"));
+        var shapes = new Dictionary<string, NumberShape>(StringComparer.Ordinal)
+        {
+            ["bills"] = new([Format]),
+            ["orders"] = new([NumberShape.PlainIdFormat]),
+        };
+        var reader = new NumberFileReader(new(shapes, sequence, Column: null, ReadsAllSequences: true));
+        return string.Join(
+            '|',
+            Read(reader, Encoding.UTF8.GetBytes(file)).Select(row => $"{row.Sequence} {row.Number}")
+        );
+    }
+
+    private static List<NumberRow> Read(NumberFileReader reader, byte[] file)
+    {
+        using var stream = new MemoryStream(file);
+        return [.. reader.Read(stream)];
     }
 }

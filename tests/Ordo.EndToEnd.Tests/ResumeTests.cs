@@ -115,6 +115,28 @@ public sealed class ResumeTests
     }
 
     [Fact]
+    public async Task Several_files_resume_together_and_one_needs_no_sequence_column()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "bills", "--format", "R-{id}");
+        await member.NextIdsAsync("orders");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        var export = Path.Combine(cluster.WorkingDirectory, "export.csv");
+        await File.WriteAllTextAsync(export, "Sales 2026\nNet;Invoice\n99;R-7\n5;\n", TestCancellationToken);
+        string[] options = ["--used", export, "--sequence", "bills", "--all"];
+
+        var damaged = await member.ResumeAsync(["orders,12,345"], options);
+        Assert.Equal(1, damaged.ExitCode);
+        string[] rows = ["sequence,number,tenant", "orders,\"17\",\"\"", "bills,\"R-5\",\"\""];
+        (await member.ResumeAsync(rows, options)).AssertSuccess();
+
+        Assert.Equal(18, (await member.NextIdsAsync("orders")).FirstIssuedId);
+        Assert.Equal(["R-8"], await cluster.RunOrdoAndGetOutputAsync("next", "bills", "--date", "2026-12-31"));
+    }
+
+    [Fact]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -19,6 +19,7 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
         new("state-machine", State, () => new StateMachineTarget()),
         new("snapshot", State, () => new SnapshotTarget()),
         new("number-format", State, () => new NumberFormatTarget()),
+        new("number-file", ["Ordo.Server.Features"], () => new NumberFileTarget()),
         new("peer-message", Member, () => new PeerMessageTarget()),
         new("peer-connection", [.. Member, "Ordo.Server.Runtime"], () => new PeerConnectionTarget()),
         new("log", [.. Member, "Ordo.Server.Etcd"], () =>

@@ -1,4 +1,3 @@
-using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
@@ -22,8 +21,9 @@ internal static class RowProgress
         }
     }
 
-    public static async IAsyncEnumerable<RegisterEntryPage> WithProgressAsync(
-        this IAsyncEnumerable<RegisterEntryPage> pages
+    public static async IAsyncEnumerable<T> WithProgressAsync<T>(
+        this IAsyncEnumerable<T> pages,
+        Func<T, int> countEntries
     )
     {
         using var progress = new ProgressLine();
@@ -31,8 +31,8 @@ internal static class RowProgress
         await foreach (var page in pages)
         {
             yield return page;
-            count += page.Entries.Count;
-            if (count % RowsPerUpdate < page.Entries.Count)
+            count += countEntries(page);
+            if (count % RowsPerUpdate < countEntries(page))
             {
                 progress.Show($"read {count:N0} numbers of the register");
             }

@@ -1,55 +1,45 @@
+using System.CommandLine;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
-using Ordo.Server;
 using Ordo.Server.Features;
 
 namespace Ordo.Cli.Files;
 
-/// <summary>Reads a file of the numbers in use, and reports all skipped rows on standard error.</summary>
+/// <summary>Opens a file of the numbers in use for a command.</summary>
 internal static class NumberFileInput
 {
-    /// <param name="path">The file, or <c>-</c> for standard input.</param>
-    /// <param name="onlySequence">The sequence whose numbers to return, or null if each row must name its own.</param>
-    /// <exception cref="CommandException">The file cannot be read.</exception>
-    public static IEnumerable<NumberRow> Read(string path, string? onlySequence = null)
+    public const string StandardInput = "-";
+
+    public static Option<string> CreateColumnOption() =>
+        CommonOptions.Text(
+            "--column",
+            "NAME",
+            "The column that has the numbers, by its title or by its position from 1. By default, Ordo finds it."
+        );
+
+    /// <summary>Returns the rows that the function reads from a file or from standard input.</summary>
+    /// <exception cref="CommandException">The file cannot be read. The message names it.</exception>
+    public static IEnumerable<NumberRow> Read(string path, Func<Stream, IEnumerable<NumberRow>> read)
     {
-        var reader = new NumberFileReader(onlySequence);
-        using var input = new StreamReader(path == "-" ? Console.OpenStandardInput() : Try(() => File.OpenRead(path)));
-        using var rows = reader.Read(input).WithProgress().GetEnumerator();
-        var hasRows = false;
+        using var input = path == StandardInput ? Console.OpenStandardInput() : Try(() => File.OpenRead(path));
+        using var rows = read(input).WithProgress().GetEnumerator();
         while (Try(rows.MoveNext))
         {
-            hasRows = true;
             yield return rows.Current;
         }
 
-        ReportIf(reader.HasHeader, $"Skipped the header {ClientInputText.QuoteAndTruncate(reader.FirstRow)}.");
-        ReportIf(reader.EmptyRowCount > 0, $"Rows without a number: {reader.EmptyRowCount:N0}.");
-        ReportIf(reader.OtherSequenceRowCount > 0, $"Rows of other sequences: {reader.OtherSequenceRowCount:N0}.");
-        ReportIf(
-            reader.OtherSequenceRowCount > 0 && !hasRows,
-            "If the rows are not sequence,number, add a header that names the column 'number'."
-        );
-        ReportIf(reader.MayBeCutOff, "The file does not end with a line break. Check that it was not cut off.");
-
-        T Try<T>(Func<T> read)
+        T Try<T>(Func<T> action)
         {
             try
             {
-                return read();
+                return action();
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            catch (Exception failure)
+                when (failure is IOException or UnauthorizedAccessException or NumberFileException)
             {
-                throw new CommandException($"'{path}' cannot be read: {failure.Message}");
+                var name = path == StandardInput ? "Standard input" : $"'{path}'";
+                throw new CommandException($"{name} cannot be read: {failure.Message}");
             }
-        }
-    }
-
-    private static void ReportIf(bool condition, string message)
-    {
-        if (condition)
-        {
-            StandardError.WriteLine(message);
         }
     }
 }

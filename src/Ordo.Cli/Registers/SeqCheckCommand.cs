@@ -1,15 +1,17 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.CommandLine;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Features;
+using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Registers;
 
 /// <summary><c>ordo seq check</c>: compares a register with the numbers in use.</summary>
-internal static partial class SeqCheckCommand
+/// <remarks>The comparison runs here and not on a member, so that the size of the file has no limit.</remarks>
+internal static class SeqCheckCommand
 {
     public static CliCommand Create()
     {
@@ -17,11 +19,16 @@ internal static partial class SeqCheckCommand
         var used = CommonOptions.Text(
             "--used",
             "FILE",
-            "The numbers in use: one per line, rows of sequence,number, or CSV whose header names the column number. "
-                + "Use - for standard input."
+            "The numbers in use, as a list or a CSV export. Use - for standard input."
         );
         used.Required = true;
+        var column = NumberFileInput.CreateColumnOption();
+        var distinct = new Option<bool>("--distinct")
+        {
+            Description = "Count each number once, for a file with one row for each line item. This hides duplicates.",
+        };
         var period = CommonOptions.Text("--period", "PERIOD", "Compare only the numbers of one period, such as 2026.");
+        var series = new SeriesOption("Compare only the numbers of one series.");
         var command = new CliCommand(
             "check",
             "Compares the numbers that a sequence issued with the numbers in use. Lists the differences, "
@@ -32,59 +39,83 @@ internal static partial class SeqCheckCommand
         {
             name,
             used,
+            column,
+            distinct,
             period,
+            series,
         };
         command.SetAction(async parsed =>
         {
-            var periodFilter = parsed.GetValue(period);
+            var request = new Proto.CheckNumbersRequest
+            {
+                Name = parsed.GetRequiredValue(name),
+                Column = parsed.GetValue(column) ?? "",
+                Distinct = parsed.GetValue(distinct),
+                Period = parsed.GetValue(period) ?? "",
+                Series = parsed.GetValue(series) ?? "",
+            };
             using var client = await parsed.ConnectAsync();
-            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
-
-            // Report a missing register or an invalid period before reading a long file.
-            var filter = new RegisterFilter { Period = periodFilter };
-            await sequence.ListEntryPagesAsync(filter with { Limit = 1 }).FirstOrDefaultAsync();
-            var register = (await sequence.GetAsync())?.Register ?? throw ClientErrors.SequenceNotFound(sequence.Name);
-            var reconciliation = new RegisterReconciliation(register, periodFilter);
-            foreach (var row in NumberFileInput.Read(parsed.GetRequiredValue(used), sequence.Name))
+            var result = await CheckAsync(client, request, parsed.GetRequiredValue(used));
+            foreach (var note in result.Notes)
             {
-                reconciliation.AddDocument(row.Error is null ? row.Number : throw new CommandException(row.Error));
+                StandardError.WriteLine(note);
             }
 
-            var pages = sequence.ListEntryPagesAsync(filter).WithProgressAsync();
-            await foreach (var entry in pages.SelectMany(page => page.Entries))
+            if (parsed.WantsJson)
             {
-                reconciliation.Compare(entry);
+                JsonOutput.Print(result);
+            }
+            else
+            {
+                PrintText(result);
             }
 
-            reconciliation.ClassifyUnmatchedNumbers();
-            PrintReconciliation(reconciliation, parsed.WantsJson);
-            return reconciliation.DifferenceCount == 0 ? 0 : CommandException.FailureExitCode;
+            return result.DifferenceCount == 0 ? 0 : CommandException.FailureExitCode;
         });
         return command;
     }
 
-    private static void PrintReconciliation(RegisterReconciliation reconciliation, bool json)
+    private static async Task<Proto.CheckNumbersResponse> CheckAsync(
+        OrdoClient client,
+        Proto.CheckNumbersRequest request,
+        string path
+    )
     {
-        var result = new CheckJson(
-            reconciliation.EntryCount,
-            reconciliation.VoidedCount,
-            reconciliation.TrimmedCount,
-            reconciliation.OlderThanRegisterCount,
-            reconciliation.DifferenceCount,
-            reconciliation.Differences
+        // Report a missing register or an invalid period before reading a long file.
+        var entries = RegisterReconciliation.CreateEntriesRequest(request);
+        await ListAsync(new Proto.ListEntriesRequest(entries) { Limit = 1 }).FirstOrDefaultAsync();
+        var sequence = await client.ReadInvoker.InvokeReadAsync(
+            static (member, get, call) => member.Sequences.GetSequenceAsync(get, call),
+            new Proto.GetSequenceRequest { Name = request.Name },
+            CancellationToken.None
         );
-        if (json)
+        var reconciliation = new RegisterReconciliation(
+            sequence.Register ?? throw ClientErrors.SequenceNotFound(request.Name),
+            request
+        );
+        _ = NumberFileInput.Read(path, reconciliation.AddFile).LongCount();
+        await foreach (var page in ListAsync(entries).WithProgressAsync(page => page.Entries.Count))
         {
-            JsonOutput.Print(result, RegisterJsonContext.Default.CheckJson);
-            return;
+            foreach (var entry in page.Entries)
+            {
+                reconciliation.Compare(entry);
+            }
         }
 
+        return reconciliation.Finish();
+
+        IAsyncEnumerable<Proto.ListEntriesResponse> ListAsync(Proto.ListEntriesRequest list) =>
+            client.StreamInvoker.ReadAsync(member => member.Registers.ListEntries(list), CancellationToken.None);
+    }
+
+    private static void PrintText(Proto.CheckNumbersResponse result)
+    {
         if (result.Differences.Count > 0)
         {
             var table = new TextTable("number", "date", "idempotency key", "description");
-            foreach (var (number, date, key, description) in result.Differences)
+            foreach (var item in result.Differences)
             {
-                table.AddRow(number, date, key, description);
+                table.AddRow(item.Number, item.Date, item.IdempotencyKey, item.Description);
             }
 
             table.WriteToConsole();
@@ -105,24 +136,18 @@ internal static partial class SeqCheckCommand
         {
             0 => result.EntryCount == 0 ? "nothing was compared" : "all accounted for",
             1 => "1 difference",
-            > RegisterReconciliation.MaxListedDifferences =>
+            > DifferenceList.MaxListedCount =>
                 $"{result.DifferenceCount} differences, of which the first {result.Differences.Count} are listed",
             var count => $"{count} differences",
         };
         var numbers = result.EntryCount == 1 ? "1 number" : $"{result.EntryCount} numbers";
         StandardError.WriteLine($"{numbers}, {result.VoidedCount} of them void; {summary}{trimmed}{older}");
+        if (result.DifferenceCount > 0)
+        {
+            StandardError.WriteLine(
+                $"In use more than once: {result.DuplicateCount}. Not in the register: {result.ForeignCount}. "
+                    + $"In use, but void: {result.VoidInUseCount}. Not in use: {result.UnusedCount}."
+            );
+        }
     }
-
-    private sealed record CheckJson(
-        long EntryCount,
-        long VoidedCount,
-        long TrimmedCount,
-        long OlderThanRegisterCount,
-        long DifferenceCount,
-        IReadOnlyList<RegisterDiscrepancy> Differences
-    );
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(CheckJson))]
-    private sealed partial class RegisterJsonContext : JsonSerializerContext;
 }

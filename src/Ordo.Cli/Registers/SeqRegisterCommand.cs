@@ -94,7 +94,7 @@ internal static class SeqRegisterCommand
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var pages = sequence.ListEntryPagesAsync(filter);
-            pages = Console.IsOutputRedirected ? pages.WithProgressAsync() : pages;
+            pages = Console.IsOutputRedirected ? pages.WithProgressAsync(page => page.Entries.Count) : pages;
             if (parsed.GetValue(csv))
             {
                 await PrintCsvAsync(pages, new(parsed.GetValue(semicolons), parsed.GetValue(bom)));

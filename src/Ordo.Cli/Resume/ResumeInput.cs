@@ -1,73 +1,96 @@
+using System.Collections.Concurrent;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Features;
-using Ordo.StateMachine;
 
 namespace Ordo.Cli.Resume;
 
-/// <summary>Turns the value of <c>--used</c> into used numbers, and detects a damaged file.</summary>
-internal sealed class ResumeInput(string path)
+/// <summary>Turns the files of <c>--used</c> into used numbers.</summary>
+/// <remarks>
+/// No sequence may resume from a damaged file. An unreadable or missing row could hold the highest number of any
+/// sequence, which would then be issued again.
+/// </remarks>
+internal sealed class ResumeInput(string[] paths, NumberFileOptions options)
 {
-    /// <summary>
-    /// In the row <c>NAME,none</c>, this word states that the sequence has never issued a number. In
-    /// <c>--used none</c>, it states that no sequence of the cluster has.
-    /// </summary>
-    private const string None = "none";
+    /// <summary>Lists the formats of the sequences, by which the reader finds the columns.</summary>
+    /// <param name="sequence">The sequence of the files that have no column for it, or null.</param>
+    /// <param name="definition">The settings of that sequence if it is missing, or null.</param>
+    public static async Task<NumberFileOptions> GetOptionsAsync(
+        OrdoClient client,
+        string? sequence,
+        string? column,
+        SequenceOptions? definition
+    )
+    {
+        var shapesByFormat = new ConcurrentDictionary<string, NumberShape>(StringComparer.Ordinal);
+        var shapes = new ConcurrentDictionary<string, NumberShape>(StringComparer.Ordinal);
+        var existing = await client.ListSequencesAsync().ToListAsync();
+        await ResumeRun.ForEachAsync(existing, AddShapeAsync, CancellationToken.None);
+        if (sequence is not null && !shapes.ContainsKey(sequence))
+        {
+            shapes[sequence] = GetShape((definition ?? throw ClientErrors.SequenceNotFound(sequence)).Format);
+        }
 
-    private const int MaxListedErrors = 10_000;
+        return new NumberFileOptions(shapes, sequence, column, ReadsAllSequences: true);
 
-    private long _damagedCount;
-    private NumberRow? _lastRow;
+        NumberShape GetShape(string? format) =>
+            shapesByFormat.GetOrAdd(format ?? NumberShape.PlainIdFormat, static key => new NumberShape([key]));
 
+        // The list has only the newest format. If that is all digits, a number in an earlier one would seem damaged.
+        async Task AddShapeAsync(SequenceInfo item)
+        {
+            var shape = GetShape(item.Format);
+            var needsAllFormats = item.Format is not null && (shape.IsNumeric || item.Name == sequence);
+            var details = needsAllFormats ? await client.GetSequence(item.Name).GetAsync() : null;
+            shapes[item.Name] = details?.Register?.Formats is { Count: > 1 } formats
+                ? new NumberShape([.. formats.Select(entry => entry.Format)])
+                : shape;
+        }
+    }
+
+    /// <exception cref="CommandException">A file cannot be read, or the files lack the expected numbers.</exception>
     public IEnumerable<UsedNumber> Read()
     {
-        if (path == None)
+        // This states that no sequence of the cluster has issued a number.
+        if (paths is [NumberFileReader.None])
         {
             yield break;
         }
 
         var hasNumbers = false;
-        foreach (var row in NumberFileInput.Read(path))
+        foreach (var path in paths)
         {
-            _lastRow = row;
-            var nameError = SequenceRules.ValidateName(row.Sequence);
-            if (row.Error is null && nameError is null)
+            var reader = new NumberFileReader(options);
+            var fileName = paths.Length > 1 ? path : null;
+            foreach (var row in NumberFileInput.Read(path, reader.Read))
             {
-                hasNumbers = true;
-                yield return new UsedNumber(row.Sequence!, row.Number == None ? null : row.Number) { Line = row.Line };
+                hasNumbers |= options.Sequence is null || row.Sequence == options.Sequence;
+                yield return new UsedNumber(row.Sequence, row.Number)
+                {
+                    Line = row.Line,
+                    FileName = fileName,
+                    MayBeCutOff = !row.HasLineBreak,
+                };
             }
-            else if (++_damagedCount <= MaxListedErrors)
-            {
-                StandardError.WriteLine(row.Error ?? $"Line {row.Line}: {nameError}");
-            }
+
+            reader.Notes.ForEach(note => StandardError.WriteLine(fileName is null ? note : $"'{fileName}': {note}"));
         }
 
         if (!hasNumbers)
         {
+            var missing = options.Sequence is null ? "no numbers" : $"no number of '{options.Sequence}'";
             throw new CommandException(
-                "The file has no rows of sequence,number, so nothing was changed. Check the query that wrote it."
+                $"The export has {missing}, so nothing was changed. Check the query that wrote it."
             );
         }
     }
 
-    /// <summary>
-    /// Returns an error message if the file is damaged, and otherwise null. No sequence may resume from a damaged file.
-    /// An unreadable or missing row could hold the highest number of any sequence, which would then be issued again.
-    /// </summary>
-    public string? FindDamage(ResumePlan plan)
-    {
-        if (_damagedCount > 0)
-        {
-            return $"Nothing was changed, because {_damagedCount:N0} of the rows cannot be read. Export the numbers "
-                + "again as CSV rows of sequence,number.";
-        }
-
-        return
-            _lastRow is { HasLineBreak: false, Line: var line }
-            && plan.Sequences.Exists(sequence => sequence.LastRejectedLine == line)
-            ? $"Line {line} has an invalid number and no line break, so the file seems cut off. Nothing was changed. "
-                + "Export the numbers again, with a final line break."
+    /// <summary>Returns an error message if the plan shows that a file is damaged, and otherwise null.</summary>
+    public static string? FindDamage(ResumePlan plan) =>
+        plan.Sequences.Find(sequence => sequence.CutOffRow is not null)?.CutOffRow is { } row
+            ? $"{row.Location} has an invalid number and no line break, so the file seems cut off. Nothing was "
+                + "changed. Export the numbers again, with a final line break."
             : null;
-    }
 }

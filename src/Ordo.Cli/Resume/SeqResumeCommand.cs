@@ -3,8 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.StateMachine;
 
 namespace Ordo.Cli.Resume;
 
@@ -13,13 +15,28 @@ internal static partial class SeqResumeCommand
 {
     public static CliCommand Create()
     {
-        var used = CommonOptions.Text(
-            "--used",
-            "FILE",
-            "The numbers in use, as CSV rows of sequence,number, or - for standard input. Export them after you "
-                + "have stopped the applications. A header is optional. The row NAME,none names a sequence that has "
-                + "no numbers."
-        );
+        var used = new Option<string[]>("--used")
+        {
+            Description =
+                "The numbers in use, such as CSV rows of sequence,number, or - for standard input. Export them after "
+                + "you have stopped the applications. The row NAME,none names a sequence that has no numbers. Can be "
+                + "repeated.",
+            HelpName = "FILE",
+        };
+        used.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => token.Value.Length == 0))
+            {
+                result.AddError("--used is empty");
+            }
+        });
+        var sequence = new Option<string>("--sequence")
+        {
+            Description = "The sequence of the numbers in files that have no column for it.",
+            HelpName = "SEQUENCE",
+            CustomParser = CliOptions.CreateValidatingParser(SequenceRules.ValidateName),
+        };
+        var column = NumberFileInput.CreateColumnOption();
         var all = new Option<bool>("--all")
         {
             Description =
@@ -48,10 +65,13 @@ internal static partial class SeqResumeCommand
             "resume",
             "Resumes suspended sequences after a restore. Each continues after its highest numbers in use.",
             "ordo seq resume --used used.csv --all",
-            "ordo seq resume --used used.csv --all --skip 10000 --dry-run"
+            "ordo seq resume --used used.csv --all --skip 10000 --dry-run",
+            "ordo seq resume --used export.csv --used voided.csv --sequence invoices"
         )
         {
             used,
+            sequence,
+            column,
             all,
             skip,
             createLike,
@@ -80,7 +100,18 @@ internal static partial class SeqResumeCommand
             };
             options = options with { VoterTimeout = parsed.GetValue(GlobalOptions.Timeout) ?? options.VoterTimeout };
             var report = parsed.WantsJson ? StandardError.Writer : Console.Out;
-            var plan = await ShowPlanAsync(client, new ResumeInput(parsed.GetValue(used)!), options, report);
+            var fileOptions = await ResumeInput.GetOptionsAsync(
+                client,
+                parsed.GetValue(sequence),
+                parsed.GetValue(column),
+                definition
+            );
+            var plan = await ShowPlanAsync(
+                client,
+                new ResumeInput(parsed.GetValue(used)!, fileOptions),
+                options,
+                report
+            );
             var run = new ResumeRun(client, plan, StandardError.WriteLine, CancellationToken.None);
             if (!parsed.GetValue(dryRun) && plan.HasChanges)
             {
@@ -136,7 +167,7 @@ internal static partial class SeqResumeCommand
     )
     {
         var plan = await client.Admin.PlanResumeAsync(input.Read().ToAsyncEnumerable(), options);
-        var damage = input.FindDamage(plan);
+        var damage = ResumeInput.FindDamage(plan);
         if (damage is null)
         {
             report.WriteLine(plan);

@@ -43,7 +43,8 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
 
     public long UnlistedErrorCount { get; set; }
 
-    public long? LastRejectedLine { get; set; }
+    /// <summary>A rejected row that ends its file without a line break.</summary>
+    public UsedNumber? CutOffRow { get; set; }
 
     public List<string> Warnings { get; } = [];
 

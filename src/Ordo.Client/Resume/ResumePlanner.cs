@@ -130,8 +130,9 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
             foreach (var rejected in preview.RejectedNumbers)
             {
-                sequence.LastRejectedLine = batch[rejected.Index].Line;
-                AddError(sequence, sequence.LastRejectedLine, rejected.Detail);
+                var row = batch[rejected.Index];
+                sequence.CutOffRow ??= row.MayBeCutOff ? row : null;
+                AddError(sequence, row, rejected.Detail);
             }
         }
     }
@@ -156,7 +157,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             }
             else if (counter is { Ahead: <= 0, HasLast: false } && sequence.Definition is not null)
             {
-                AddError(sequence, line: null, $"{counter.Highest} is below the start. Use the original settings.");
+                AddError(sequence, row: null, $"{counter.Highest} is below the start. Use the original settings.");
             }
         }
 
@@ -263,12 +264,12 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         catch (OrdoRejectedException rejection)
         {
             sequence.IsRejected = true;
-            AddError(sequence, sequence.FirstRow?.Line, rejection.Message);
+            AddError(sequence, sequence.FirstRow, rejection.Message);
             return new PreviewResumeResponse();
         }
     }
 
-    private void AddError(PlannedSequence sequence, long? line, string message)
+    private void AddError(PlannedSequence sequence, UsedNumber? row, string message)
     {
         if (sequence is { Definition: not null, Errors.Count: 0 })
         {
@@ -277,7 +278,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
         if (Interlocked.Increment(ref _errorCount) <= MaxListedErrors || sequence.Errors.Count == 0)
         {
-            sequence.Errors.Add(line is null ? message : $"Line {line}: {message}");
+            sequence.Errors.Add(row?.Line is null ? message : $"{row.Location}: {message}");
         }
         else
         {

@@ -13,4 +13,12 @@ public sealed class UsedNumber(string sequence, string? number)
 
     /// <summary>The line that an error names, if the number comes from a file.</summary>
     public long? Line { get; init; }
+
+    /// <summary>The file that an error names, if there are several.</summary>
+    internal string? FileName { get; init; }
+
+    /// <summary>Whether this is the last row of a file, and has no line break.</summary>
+    internal bool MayBeCutOff { get; init; }
+
+    internal string Location => FileName is null ? $"Line {Line}" : $"Line {Line} of '{FileName}'";
 }

@@ -31,6 +31,9 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message)
     /// <summary>The document that has the key, after <see cref="OrdoErrorCode.KeyReused"/>.</summary>
     public (string Number, string Date)? StoredDocument { get; init; }
 
+    /// <summary>The columns to choose from, if a file of numbers is ambiguous.</summary>
+    public IReadOnlyList<string> Columns { get; init; } = [];
+
     /// <summary>Whether this is the result that an earlier request with the same idempotency key received.</summary>
     public bool IsReplayed { get; init; }
 
@@ -51,6 +54,7 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message)
     public Problem ToProblem()
     {
         var problem = Problems.Create(Code, Message, HttpStatus);
+        problem.Columns.AddRange(Columns);
         if (IsReplayed)
         {
             problem.Replayed = true;

@@ -1,14 +1,16 @@
-using Ordo.Cli.Registers;
-using Ordo.Client;
+using System.Text;
+using Ordo.Protocol.V1;
+using Ordo.Server.Features;
 
 namespace Ordo.Cli.Tests.Registers;
 
 public sealed class RegisterReconciliationTests
 {
-    private static readonly RegisterInfo Register = new()
+    private static readonly RegisterDetails Register = new()
     {
         Period = NumberPeriod.Year,
-        Formats = [new() { Format = "{yyyy}-{MM}-{id}" }],
+        YearStart = "01-01",
+        Formats = { new RegisterFormat { Format = "{yyyy}-{MM}-{id}" } },
     };
 
     [Theory]
@@ -18,7 +20,7 @@ public sealed class RegisterReconciliationTests
     [InlineData(true, "2026-06-3", 2)]
     public void Only_a_row_without_a_date_matches_another_month(bool hasDate, string document, int differences)
     {
-        var entry = hasDate ? CreateEntry(3) : CreateEntry(3) with { Date = null };
+        var entry = hasDate ? CreateEntry(3) : CreateUndatedEntry(3, EntryKind.Restored);
 
         Assert.Equal(differences, Reconcile([document], [entry]).DifferenceCount);
     }
@@ -27,20 +29,24 @@ public sealed class RegisterReconciliationTests
     public void Every_kind_of_difference_is_found_in_an_unsorted_file()
     {
         var entries = Enumerable.Range(1, 3000).Select(CreateEntry).ToList();
-        entries[6] = entries[6] with { Kind = NumberKind.Void, VoidReason = "jam" };
+        entries[6] = new(entries[6]) { Kind = EntryKind.Void, VoidReason = "jam" };
         var documents = entries.Where(entry => entry.Id != 1024).Select(entry => entry.Number).Reverse();
 
         var result = Reconcile([.. documents, "2026-07-2047", "2026-07-3001", "2026-07-01"], entries);
 
         Assert.Equal(
             [
+                "2026-07-2047: in use 2 times",
                 "2026-07-01: in use, but not in the register",
+                "2026-07-3001: in use, but not in the register",
                 "2026-07-7: in use, but void: jam",
                 "2026-07-1024: issued, but not in use",
-                "2026-07-2047: in use 2 times",
-                "2026-07-3001: in use, but not in the register",
             ],
             result.Differences.Select(difference => $"{difference.Number}: {difference.Description}")
+        );
+        Assert.Equal(
+            (1, 2, 1, 1),
+            (result.DuplicateCount, result.ForeignCount, result.VoidInUseCount, result.UnusedCount)
         );
     }
 
@@ -54,57 +60,83 @@ public sealed class RegisterReconciliationTests
     {
         RegisterEntry[] entries =
         [
-            CreateEntry(1) with
-            {
-                Kind = NumberKind.Skipped,
-                Date = null,
-            },
-            CreateEntry(2) with
-            {
-                Kind = NumberKind.Void,
-                Date = null,
-            },
-            CreateEntry(3) with
-            {
-                Kind = NumberKind.Skipped,
-                Date = null,
-                LastId = 5_000_000_000,
-            },
+            CreateUndatedEntry(1, EntryKind.Skipped),
+            CreateUndatedEntry(2, EntryKind.Void),
+            new(CreateUndatedEntry(3, EntryKind.Skipped)) { LastId = 5_000_000_000 },
         ];
 
         Assert.Equal(differences, Reconcile(documents, entries).DifferenceCount);
     }
 
     [Fact]
-    public void Differences_beyond_the_limit_are_only_counted()
+    public void Least_serious_differences_beyond_the_limit_are_only_counted()
     {
-        const int limit = RegisterReconciliation.MaxListedDifferences;
+        const int limit = DifferenceList.MaxListedCount;
 
-        var result = Reconcile([], Enumerable.Range(1, limit + 5).Select(CreateEntry));
+        var result = Reconcile(["2027-01-1"], Enumerable.Range(1, limit + 5).Select(CreateEntry));
 
-        Assert.Equal((limit, limit + 5L), (result.Differences.Count, result.DifferenceCount));
+        Assert.Equal((limit, limit + 6L), (result.Differences.Count, result.DifferenceCount));
+        Assert.Equal(DifferenceKind.Foreign, result.Differences[0].Kind);
+    }
+
+    [Theory]
+    [InlineData(false, 2, 2)]
+    [InlineData(true, 0, 1)]
+    public void Line_items_are_duplicates_unless_each_number_counts_once(bool distinct, long duplicates, long foreign)
+    {
+        var reconciliation = new RegisterReconciliation(Register, new() { Name = "bills", Distinct = distinct });
+        const string rows = "2026-07-1\n2026-07-2\nX-1\n";
+        using var file = new MemoryStream(Encoding.UTF8.GetBytes(rows + rows));
+        Assert.Equal(6, reconciliation.AddFile(file).Count());
+        reconciliation.Compare(CreateEntry(1));
+        reconciliation.Compare(CreateEntry(2));
+
+        var result = reconciliation.Finish();
+
+        Assert.Equal((duplicates, foreign), (result.DuplicateCount, result.ForeignCount));
+        Assert.Equal(!distinct, result.Notes.Any(note => note.Contains("--distinct", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Letter_case_does_not_make_another_number()
+    {
+        var register = new RegisterDetails(Register)
+        {
+            Periods =
+            {
+                new RegisterPeriod { Name = "2026", Series = "Ber" },
+            },
+        };
+        register.Formats[0].Format = "R{yy}/{series}/{id}";
+        var reconciliation = new RegisterReconciliation(register, new());
+        reconciliation.AddDocument("r26/BER/1");
+        reconciliation.AddDocument("R26/ber/1");
+        reconciliation.Compare(new(CreateEntry(1)) { Number = "R26/Ber/1", Series = "Ber" });
+
+        Assert.Equal("in use 2 times", Assert.Single(reconciliation.Finish().Differences).Description);
     }
 
     private static RegisterEntry CreateEntry(int id) =>
+        new(CreateUndatedEntry(id, EntryKind.Issued)) { Date = "2026-07-15" };
+
+    private static RegisterEntry CreateUndatedEntry(int id, EntryKind kind) =>
         new()
         {
             Number = $"2026-07-{id}",
             Period = "2026",
             Id = id,
-            Kind = NumberKind.Issued,
-            Date = new DateOnly(2026, 7, 15),
+            Kind = kind,
         };
 
-    private static RegisterReconciliation Reconcile(string[] documents, IEnumerable<RegisterEntry> entries)
+    private static CheckNumbersResponse Reconcile(string[] documents, IEnumerable<RegisterEntry> entries)
     {
-        var reconciliation = new RegisterReconciliation(Register, periodFilter: null);
+        var reconciliation = new RegisterReconciliation(Register, new CheckNumbersRequest());
         Array.ForEach(documents, reconciliation.AddDocument);
         foreach (var entry in entries)
         {
             reconciliation.Compare(entry);
         }
 
-        reconciliation.ClassifyUnmatchedNumbers();
-        return reconciliation;
+        return reconciliation.Finish();
     }
 }

@@ -150,25 +150,45 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         var exported = File.ReadAllLines(await console.DownloadAsync("Export CSV"));
         Assert.Equal(["number", "2026/3"], exported.Select(line => line.Split(',')[0]));
 
-        // The rows of the other sequence spread the file over several requests.
         var list =
             "\uFEFFnumber;sequence\r\n2025/1;invoices\r\n\"2026/1\";invoices\n2026/2;invoices\n"
             + string.Concat(Enumerable.Repeat("2026/4;other\n", 10_000))
             + "2026/2;invoices\n2026/3;invoices\n2026/9;invoices";
         await CheckAgainstListAsync(console, System.Text.Encoding.Unicode.GetBytes(list));
-        await Expect(console.Dialog).ToContainTextAsync("Rows of other sequences: 10,000.");
+        await Expect(console.Dialog).ToContainTextAsync("the same format: 10,000 (lines 5, 6,");
         await Expect(console.Dialog).ToContainTextAsync("Checked 4 numbers and found 4 differences");
         await Expect(console.Dialog.GetByRole(AriaRole.Cell))
             .ToContainTextAsync([
                 "2026/2",
                 "2 times",
+                "2026/9",
+                "in use, but not in the register",
                 "2026/3",
                 "but void",
                 "2026/4",
                 "issued, but not in use",
-                "2026/9",
-                "in use, but not in the register",
             ]);
+    }
+
+    [Fact]
+    public async Task Check_offers_the_columns_counts_each_kind_and_downloads_all_differences()
+    {
+        await CallAsync("PUT sequences/invoices", """{"format":"R-{id}"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=300");
+        await using var console = await OpenAsync("sequences/invoices/register");
+        await CheckAgainstListAsync(console, "Sales\nInvoice;Credits\nR-1;\nR-2;R-1\nR-2;\n=1+1;\n"u8.ToArray());
+
+        var choice = console.Dialog.GetByLabel("The column that has the numbers");
+        await Expect(choice.Locator("option")).ToHaveTextAsync(["", "Invoice", "Credits"]);
+        await choice.SelectOptionAsync("Invoice");
+        await console.SubmitAsync();
+        await Expect(console.Dialog.Locator("dd")).ToHaveTextAsync(["1", "1", "0", "298"]);
+        await Expect(console.Dialog.Locator("tbody tr")).ToHaveCountAsync(200);
+        await console.AssertAccessibleAsync();
+
+        var lines = File.ReadAllLines(await console.DownloadAsync("Download the list"));
+        Assert.Equal(301, lines.Length);
+        Assert.Equal(["number", "R-2", "'=1+1", "R-3"], lines[..4].Select(line => line.Split(',')[0]));
     }
 
     [Fact]

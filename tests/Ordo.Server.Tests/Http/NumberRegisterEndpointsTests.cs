@@ -35,6 +35,24 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
     }
 
+    [Fact]
+    public async Task Check_accepts_a_file_up_to_its_limit_and_needs_a_register()
+    {
+        const int limit = Features.UploadedFileCheck.MaxFileMebibytes * 1024 * 1024;
+        await _api.PutAsync("/v1/sequences/checked", """{"format":"R-{id}"}""");
+        await _api.PostAsync("/v1/sequences/checked/next?date=2026-12-31");
+        await _api.PostAsync("/v1/sequences/plain-ids/next");
+        var file = "R-1".PadRight(limit, '\n');
+
+        Assert.Equal(0, (int)(await CheckAsync("checked", file)).BodyJson["differenceCount"]!);
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await CheckAsync("checked", $"{file}\n")).Status);
+        Assert.Equal("format-mismatch", (await CheckAsync("plain-ids", "1\n")).ErrorCode);
+        Assert.Equal("sequence-not-found", (await CheckAsync("absent", "1\n")).ErrorCode);
+
+        Task<TestHttpResponse> CheckAsync(string name, string body) =>
+            _api.SendAsync("POST", $"/v1/sequences/{name}/register/check", body, "text/csv");
+    }
+
     [Theory]
     [InlineData("", HttpStatusCode.BadRequest, "format-mismatch")]
     [InlineData("""{"date":"2026-02-30"}""", HttpStatusCode.BadRequest, "invalid")]
@@ -88,17 +106,6 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         Assert.Equal(("text/csv", 2), (csv.MediaType, csv.BodyText.TrimEnd().Split('\n').Length));
         Assert.EndsWith(",\"no, \"\"paid\"\"\",void,,,,,,,\n", csv.BodyText, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Later_part_of_a_file_of_numbers_keeps_the_columns_and_line_numbers()
-    {
-        const string path = "/v1/sequences/bills/register/parse";
-        var part = await _api.SendAsync("POST", path, """{"firstRow":"note;number","text":"x;draft\n"}""");
-        Assert.Equal("draft", (string?)part.BodyJson["numbers"]![0]);
-
-        var malformed = await _api.SendAsync("POST", path, """{"firstRow":"a;number","text":"A1\n","lineOffset":6}""");
-        Assert.Contains("Line 7 needs 2 columns", malformed.BodyText, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,7 +30,6 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
             "UpdateTopic",
             "UpdateUser",
             "KeepAlive",
-            "ParseNumberFile",
         ];
         string[] statedByUrl =
         [

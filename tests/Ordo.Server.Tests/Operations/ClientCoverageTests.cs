@@ -18,8 +18,8 @@ public sealed class ClientCoverageTests
         ["LockService.ReleaseLock"] = "SessionService.Execute",
         // Only the CLI and the console need reports, files of numbers and this preview.
         ["AuditService.ListAuditRecords"] = "TopicService.ReadMessages",
+        ["RegisterService.CheckNumbers"] = "RegisterService.ListEntries",
         ["RegisterService.GetPeriod"] = "SequenceService.GetSequence",
-        ["RegisterService.ParseNumberFile"] = "RegisterService.ListEntries",
         ["SequenceService.PreviewAdvance"] = "SequenceService.GetSequence",
     };
 

@@ -16,8 +16,6 @@ internal static class RegisterOperations
     /// <summary>A read blocks the event loop and may wait for the disk, so each covers only a few blocks.</summary>
     private const int EntriesPerRead = 500;
 
-    private const int MaxFilePartLength = 100_000;
-
     public static readonly ReadOperation<PreviewNumberRequest, NextResponse> Preview = new(Permission.Read)
     {
         Target = request => request.Name,
@@ -63,16 +61,13 @@ internal static class RegisterOperations
         Read = (request, state, _) => ReadPeriod(request, state),
     };
 
-    public static readonly ActionOperation<ParseNumberFileRequest, ParseNumberFileResponse> ParseNumberFile = new(
+    public static readonly ActionOperation<CheckNumbersRequest, CheckNumbersResponse> CheckNumbers = new(
         Permission.Read
     )
     {
         Target = request => request.Name,
-        Validate = request =>
-            request.Text.Length > MaxFilePartLength || request.FirstRow.Length > NumberFileReader.MaxLineLength
-                ? $"The text or the first row is too long. Send parts of up to {MaxFilePartLength:N0} characters."
-                : SequenceRules.ValidateName(request.Name),
-        Run = (request, _) => Task.FromResult(ParseFilePart(request)),
+        Validate = request => SequenceRules.ValidateName(request.Name) ?? SeriesRules.Validate(request.Series),
+        Run = UploadedFileCheck.RunAsync,
     };
 
     public static readonly CommandOperation<ClosePeriodRequest, Empty> ClosePeriod = new()
@@ -116,39 +111,12 @@ internal static class RegisterOperations
             : RegisterErrors.FromRead(status, request.Name, number: "");
     }
 
-    private static OperationResult<ParseNumberFileResponse> ParseFilePart(ParseNumberFileRequest request)
-    {
-        var reader = new NumberFileReader(request.Name);
-        if (request.FirstRow.Length > 0)
-        {
-            reader.SetFirstRow(request.FirstRow);
-        }
-
-        using var text = new StringReader(request.Text);
-        var response = new ParseNumberFileResponse();
-        foreach (var row in reader.Read(text, request.LineOffset))
-        {
-            if (row.Error is { } error)
-            {
-                return OperationError.Invalid(error);
-            }
-
-            response.Numbers.Add(row.Number);
-        }
-
-        response.FirstRow = reader.FirstRow ?? "";
-        response.HeaderSkipped = reader.HasHeader;
-        response.EmptyRowCount = (uint)reader.EmptyRowCount;
-        response.OtherSequenceRowCount = (uint)reader.OtherSequenceRowCount;
-        return response.WithoutEmptyFields();
-    }
-
     private static string? ValidateDate(string text) =>
         text.Length == 0 || RegisterMapper.ParseDate(text) is not null
             ? null
             : $"Invalid date {ClientInputText.QuoteAndTruncate(text)}. Use a date such as 2026-12-31.";
 
-    private static async IAsyncEnumerable<OperationResult<ListEntriesResponse>> ListEntriesAsync(
+    public static async IAsyncEnumerable<OperationResult<ListEntriesResponse>> ListEntriesAsync(
         ListEntriesRequest request,
         OperationCall call,
         [EnumeratorCancellation] CancellationToken cancellation
@@ -194,7 +162,7 @@ internal static class RegisterOperations
     private static string GetNextAfter(RegisterEntry entry, bool isDescending) =>
         entry.HasLastNumber && !isDescending ? entry.LastNumber : entry.Number;
 
-    private static OperationResult<RegisterPage> ReadPage(
+    public static OperationResult<RegisterPage> ReadPage(
         ListEntriesRequest request,
         RegisterCursor cursor,
         IStateView state

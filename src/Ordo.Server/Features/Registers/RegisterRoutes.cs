@@ -1,4 +1,5 @@
 using System.Text;
+using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Http;
 using Ordo.Server.Json;
@@ -27,9 +28,17 @@ internal static class RegisterRoutes
                 Flags = ["bom", "semicolons"],
                 ResponseContentTypes = [ApiJson.ContentType, CsvContentType],
             },
-            Route(Post, "/v1/sequences/{name}/register/parse", RegisterOperations.ParseNumberFile) with
+            new(Post, "/v1/sequences/{name}/register/check", RegisterOperations.CheckNumbers, CheckNumbersAsync)
             {
-                MaxJsonBytes = Protocol.ProtocolLimits.MaxRequestBytes,
+                Description =
+                    $"The request body is the file, of up to {UploadedFileCheck.MaxFileMebibytes} MiB. "
+                    + "With `Accept: text/csv`, the response is the list of differences. "
+                    + "For Excel, `bom` adds a UTF-8 byte order mark and `semicolons` replaces the commas. "
+                    + "Both imply CSV.",
+                HasRawBody = true,
+                OmittedFields = ["file"],
+                Flags = ["bom", "semicolons"],
+                ResponseContentTypes = [ApiJson.ContentType, CsvContentType],
             },
             Route(Get, "/v1/sequences/{name}/preview", RegisterOperations.Preview),
             Route(Post, "/v1/sequences/{name}/void", RegisterOperations.Void),
@@ -39,7 +48,44 @@ internal static class RegisterRoutes
             Route(Post, "/v1/sequences/{name}/trim", RegisterOperations.Trim),
         ];
 
-    private static Task ListEntriesAsync(RestCall call)
+    private static Task ListEntriesAsync(RestCall call) =>
+        GetCsvFormat(call) is { } csv ? SendCsvAsync(call, csv) : SendJsonAsync(call);
+
+    private static async Task CheckNumbersAsync(RestCall call)
+    {
+        var file = await RequestBody.ReadAsync(call.Context.Request, UploadedFileCheck.MaxFileMebibytes * 1024 * 1024);
+        call.GetRequest<CheckNumbersRequest>().File = UnsafeByteOperations.UnsafeWrap(file);
+        var result = await call.ExecuteAsync(RegisterOperations.CheckNumbers);
+        if (result.IsError)
+        {
+            call.Response.WriteProblem(result.Error);
+        }
+        else if (GetCsvFormat(call) is { } csv)
+        {
+            call.Response.ContentType = $"{CsvContentType}; charset=utf-8";
+            var header = csv.FormatLine(["number", "date", "idempotencyKey", "kind", "description"]);
+            Encoding.UTF8.GetBytes(csv.HasByteOrderMark ? $"\uFEFF{header}" : header, call.Response.BodyWriter);
+            foreach (var item in result.Value.Differences)
+            {
+                string[] fields =
+                [
+                    item.Number,
+                    item.Date,
+                    item.IdempotencyKey,
+                    ApiJson.GetName(item.Kind),
+                    item.Description,
+                ];
+                Encoding.UTF8.GetBytes(csv.FormatLine(fields), call.Response.BodyWriter);
+            }
+        }
+        else
+        {
+            call.Response.WriteJson(result.Value);
+        }
+    }
+
+    /// <summary>Returns null if the client wants JSON.</summary>
+    private static RegisterCsvFormat? GetCsvFormat(RestCall call)
     {
         var csv = new RegisterCsvFormat(
             UsesSemicolons: call.HasFlag("semicolons"),
@@ -51,7 +97,7 @@ internal static class RegisterRoutes
         var wantsCsv =
             accepted.Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
             && !accepted.Contains(ApiJson.ContentType, StringComparison.OrdinalIgnoreCase);
-        return wantsCsv || csv.UsesSemicolons || csv.HasByteOrderMark ? SendCsvAsync(call, csv) : SendJsonAsync(call);
+        return wantsCsv || csv.UsesSemicolons || csv.HasByteOrderMark ? csv : null;
     }
 
     /// <summary>Joins all parts into one object, without holding more than one of them.</summary>

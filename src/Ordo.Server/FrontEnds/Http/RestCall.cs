@@ -51,6 +51,11 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         }
     }
 
+    /// <summary>Runs the operation. The handler must write its result to the response.</summary>
+    public ValueTask<OperationResult<TReply>> ExecuteAsync<TRequest, TReply>(UnaryOperation<TRequest, TReply> operation)
+        where TRequest : class
+        where TReply : class => operation.ExecuteAsync(GetRequest<TRequest>(), call);
+
     /// <summary>Starts a streaming operation. The handler must write the replies to the response.</summary>
     public IAsyncEnumerable<OperationResult<TReply>> Stream<TRequest, TReply>(
         ServerStreamOperation<TRequest, TReply> operation

@@ -86,7 +86,9 @@ async Task CallRegistersAsync()
         PeriodStartIds = new Dictionary<string, long> { ["2026"] = 7 },
     };
     await api.CreateSequenceAsync("invoices", null, null, null, null, settings);
-    Assert.Equal(["R-1"], (await api.ParseNumberFileAsync("invoices", new() { Text = "R-1" })).Numbers);
+    using var file = new MemoryStream("2026/7\n"u8.ToArray());
+    var check = await api.CheckNumbersAsync("invoices", null, null, null, null, null, null, file);
+    Assert.Equal("2026/7", check.Differences.Single().Number);
     var preview = await api.PreviewNumberAsync("invoices", "2026-12-31", null, null);
     var issued = await api.NextAsync("invoices", null, null, null, null, null, new() { Date = preview.Date });
     Assert.Equal("2026/7", issued.Number);

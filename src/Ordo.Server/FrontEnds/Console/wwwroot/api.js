@@ -62,11 +62,8 @@ async function request(method, path, { query, headers, body, signal } = {}) {
   }
   if (!response.ok) {
     const problem = await response.json().catch(() => ({}));
-    throw new ApiError(
-      problem.detail ?? `The request failed with status ${response.status}.`,
-      response.status,
-      problem.code,
-    );
+    const message = problem.detail ?? `The request failed with status ${response.status}.`;
+    throw Object.assign(new ApiError(message, response.status, problem.code), { columns: problem.columns });
   }
   return response;
 }
@@ -76,11 +73,9 @@ export const withTimeout = (signal, ms = readTimeoutMs) => AbortSignal.any([sign
 export const get = async (path, query, signal) =>
   readJson(await request('GET', path, { query, signal: withTimeout(signal) }));
 
-/** Sends a request that has a JSON body but changes nothing. */
-export async function post(path, json, signal) {
-  const content = { body: JSON.stringify(json), headers: { 'Content-Type': 'application/json' } };
-  return readJson(await request('POST', path, { ...content, signal: withTimeout(signal) }));
-}
+/** Sends a file in a request that changes nothing. It has no timeout, because the work depends on the file. */
+export const upload = async (path, query, file, signal) =>
+  readJson(await request('POST', path, { query, body: file, signal }));
 
 /** Reads the pages of the list in `field`, up to `maxCount` items. A page can be empty even if more follow. */
 export async function getList(path, field, query, maxCount, signal) {
@@ -111,7 +106,7 @@ const maxDownloadMebibytes = 512;
 
 /** Saves a response as a file once it is complete. A plain link would not send the token. */
 export async function download(path, fileName, { onBytes, ...options }) {
-  const response = await request('GET', path, options);
+  const response = await request(options.body ? 'POST' : 'GET', path, options);
   let bytes = 0;
   let sizeError;
   const counter = new TransformStream({
@@ -121,7 +116,7 @@ export async function download(path, fileName, { onBytes, ...options }) {
         sizeError = new Error(`The console downloads at most ${maxDownloadMebibytes} MiB. Use the ordo CLI instead.`);
         throw sizeError;
       }
-      onBytes(bytes);
+      onBytes?.(bytes);
       controller.enqueue(chunk);
     },
   });

@@ -29,8 +29,9 @@ internal static class ApiJson
     /// <summary>Whether a field is null instead of absent. Monitoring scripts rely on finding <c>leader</c>.</summary>
     public static bool IsNullIfUnset(FieldDescriptor field) => field.FullName == "ordo.v1.Cluster.leader";
 
-    /// <summary>Whether a list is absent instead of empty. That keeps the response for plain IDs short.</summary>
-    public static bool IsAbsentIfEmpty(FieldDescriptor field) => field.FullName == "ordo.v1.NextResponse.numbers";
+    /// <summary>Whether a list is absent instead of empty. That keeps common responses short.</summary>
+    public static bool IsAbsentIfEmpty(FieldDescriptor field) =>
+        field.FullName is "ordo.v1.NextResponse.numbers" or "ordo.v1.Problem.columns";
 
     /// <summary>Returns the values of an enum without the unspecified one, which JSON expresses by absence.</summary>
     public static IEnumerable<Enum> GetValues(EnumDescriptor type) =>

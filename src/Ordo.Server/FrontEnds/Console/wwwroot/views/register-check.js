@@ -1,143 +1,117 @@
-// Compares a register with the numbers in use. The member parses the file, with the reader of `ordo seq check`.
-import { get, post } from '../api.js';
-import { html, table } from '../components.js';
+// Shows how a register differs from the numbers in use. The member compares them, with the code of `ordo seq check`.
+import { download, upload } from '../api.js';
+import { button, facts, html, table } from '../components.js';
 import { openDialog } from '../dialog.js';
 import { formatCount, plural } from '../format.js';
 
-/** The number of entries that are processed before the page may handle input again. */
-const batchSize = 10_000;
-const maxPartLength = 100_000;
-const maxListedDifferences = 200;
+const maxShownDifferences = 200;
 
-/** The register is read in pages, but the list stays in the browser's memory. */
-const maxListMebibytes = 32;
+/** The member has the same limit. A browser may report no reason if the member ends an upload. */
+const maxFileMebibytes = 32;
 
-export function checkRegister(sequencePath, filter) {
-  const periods = filter.period ?? 'all periods';
-  const scope = filter.series ? `series ${filter.series} in ${periods}` : periods;
-  const hint =
-    'One number per line, rows of sequence,number, or CSV whose header names the column number. ' +
-    'The whole file is sent to the member, which does not store it.';
+export function checkRegister(name, registerPath, { period, series }) {
+  const periods = period ?? 'all periods';
+  const scope = series ? `series ${series} in ${periods}` : periods;
+  const hint = `A list or a CSV export of up to ${maxFileMebibytes} MiB. The member does not store it.`;
   openDialog({
     title: 'Check numbers in use',
     description: `Checks that each issued or restored number of ${scope} is in use exactly once.`,
-    fields: { file: { label: 'The numbers in use', type: 'file', required: true, hint } },
+    fields: {
+      file: { label: 'The numbers in use', type: 'file', required: true, hint },
+      distinct: {
+        label: 'Count each number once',
+        type: 'checkbox',
+        hint: 'For a file with one row for each line item. Like --distinct, it hides duplicates.',
+      },
+    },
     submitText: 'Check',
     isCancelable: true,
-    run: async ({ file }, task) => {
-      if (file.size > maxListMebibytes * 2 ** 20) {
-        throw new Error(`The console checks files of up to ${maxListMebibytes} MiB. Use 'ordo seq check' instead.`);
+    run: ({ file, distinct }, { signal }) => {
+      if (file.size > maxFileMebibytes * 2 ** 20) {
+        throw new Error(`The console checks files of up to ${maxFileMebibytes} MiB. Use 'ordo seq check' instead.`);
       }
-      const { counts, notes } = await readNumbers(await decode(file), `${sequencePath}/register/parse`, task);
-      return report(await compare(counts, `${sequencePath}/register`, filter, task), notes);
+      return run({ name, path: `${registerPath}/check`, file, query: { period, series, distinct } }, signal);
     },
   });
 }
 
-async function decode(file) {
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const encodingsByMark = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
-  return new TextDecoder(encodingsByMark[bytes.subarray(0, 2).join()] ?? 'utf-8').decode(bytes);
-}
-
-/** Returns how often each number occurs, and notes on the skipped rows. */
-async function readNumbers(file, path, { signal, showProgress }) {
-  const counts = new Map();
-  let [position, lineOffset, emptyRows, otherRows, part] = [0, 0, 0, 0, {}];
-  while (position < file.length) {
-    // A part without a line break is the last line, or a line that the member rejects as too long.
-    const next = file.slice(position, position + maxPartLength);
-    const text = next.slice(0, next.lastIndexOf('\n') + 1) || next;
-    part = await post(path, { text, lineOffset, firstRow: part.firstRow }, signal);
-    part.numbers.forEach(number => counts.set(number, (counts.get(number) ?? 0) + 1));
-    emptyRows += part.emptyRowCount;
-    otherRows += part.otherSequenceRowCount;
-    position += text.length;
-    lineOffset += text.split('\n').length - 1;
-    showProgress(`Read ${plural(lineOffset, 'row')}`);
-  }
-  const notes = [
-    part.headerSkipped && `Skipped the header '${part.firstRow}'.`,
-    emptyRows && `Rows without a number: ${formatCount(emptyRows)}.`,
-    otherRows && `Rows of other sequences: ${formatCount(otherRows)}.`,
-    otherRows && !counts.size && "If the rows are not sequence,number, add a header that names the column 'number'.",
-    file && !file.endsWith('\n') && 'The file does not end with a line break. Check that it was not cut off.',
-  ];
-  return { counts, notes: notes.filter(Boolean).join(' ') };
-}
-
-async function compare(unmatched, path, { period, series }, { signal, showProgress }) {
-  const result = { checked: 0, differenceCount: 0, differences: [] };
-  const isSelected = entry => (!period || entry.period === period) && (!series || entry.series === series);
-  const record = (number, problem) => {
-    if (problem && ++result.differenceCount <= maxListedDifferences) {
-      result.differences.push({ number, problem });
-    }
-  };
-
-  // Read the whole register, so that the documents of other periods and series are not reported as unknown.
-  let page;
-  let hasRanges = false;
-  do {
-    page = await get(path, { after: page?.nextAfter, limit: batchSize }, signal);
-    for (const entry of page.entries) {
-      if (isSelected(entry)) {
-        result.checked += entry.kind === 'skipped' ? 0 : 1;
-        record(entry.number, findProblem(entry, unmatched.get(entry.number) ?? 0));
-      }
-      unmatched.delete(entry.number);
-      hasRanges ||= Boolean(entry.lastNumber);
-    }
-    showProgress(`Checked ${plural(result.checked, 'number')}`);
-  } while (page.nextAfter);
-
-  // A skipped range does not list its numbers, so look up each document that may lie in one.
-  for (const [number, documentCount] of unmatched) {
-    const entry = hasRanges && (await findEntry(path, number, signal));
-    if (entry) {
-      record(number, isSelected(entry) && findProblem(entry, documentCount));
-      showProgress(`Looked up ${number}`);
-    } else {
-      record(number, 'in use, but not in the register');
-    }
-  }
-  return result;
-}
-
-/** Returns the entry of a complete number, or null if the register has none. */
-export async function findEntry(path, number, signal) {
+async function run(check, signal) {
   try {
-    return (await get(path, { number }, signal)).entries[0];
+    return report(await upload(check.path, check.query, check.file, signal), check);
   } catch (error) {
-    if (['not-found', 'number-trimmed'].includes(error.code)) {
-      return null;
+    if (!error.columns || check.query.column) {
+      throw error;
     }
-    throw error;
+    askForColumn(check, error);
   }
 }
 
-function findProblem({ kind, voidReason }, documentCount) {
-  if (voidReason) {
-    return documentCount > 0 && `in use, but void: ${voidReason}`;
-  }
-  if (documentCount === 0 && kind !== 'skipped') {
-    return 'issued, but not in use';
-  }
-  return documentCount > 1 && `in use ${documentCount} times`;
+function askForColumn(check, { message, columns }) {
+  // The last sentence of the message lists the same columns for the CLI.
+  openDialog({
+    title: 'Check numbers in use',
+    description: message.split(' Choose the column with --column')[0],
+    fields: {
+      column: {
+        label: 'The column that has the numbers',
+        type: 'select',
+        required: true,
+        choices: [['', ''], ...columns.map(column => [column, /^\d+$/.test(column) ? `Column ${column}` : column])],
+      },
+    },
+    submitText: 'Check',
+    isCancelable: true,
+    run: ({ column }, { signal }) => run({ ...check, query: { ...check.query, column } }, signal),
+  });
 }
 
-function report({ checked, differenceCount, differences }, notes) {
+function downloadDifferences({ name, path, file, query }) {
+  openDialog({
+    title: 'Download the differences',
+    description: 'The member checks the file again, and lists up to 100,000 differences as CSV.',
+    fields: {
+      semicolons: { label: 'Semicolons', type: 'checkbox', hint: 'For Excel in regions with a decimal comma.' },
+    },
+    submitText: 'Download',
+    isCancelable: true,
+    run: async ({ semicolons }, { signal }) => {
+      const fileName = `${name}-differences.csv`;
+      await download(path, fileName, { query: { ...query, bom: true, semicolons }, body: file, signal });
+      return `Downloaded ${fileName}.`;
+    },
+  });
+}
+
+function report(result, check) {
+  const differenceCount = Number(result.differenceCount);
+  const shown = result.differences.slice(0, maxShownDifferences);
+  const uncompared = (count, reason) => Number(count) > 0 && `Not compared, because ${reason}: ${formatCount(count)}.`;
+  const notes = [
+    ...result.notes,
+    uncompared(result.trimmedCount, 'their period was trimmed'),
+    uncompared(result.olderThanRegisterCount, 'they are older than the register'),
+    differenceCount > shown.length && `The table has the first ${shown.length} differences.`,
+  ];
+  const counts = {
+    'In use more than once': formatCount(result.duplicateCount),
+    'Not in the register': formatCount(result.foreignCount),
+    'In use, but void': formatCount(result.voidInUseCount),
+    'Not in use': formatCount(result.unusedCount),
+  };
   const columns = [
     ['Number', row => html`<code>${row.number}</code>`],
-    ['Difference', row => row.problem],
+    ['Difference', row => row.description],
   ];
-  const isTruncated = differenceCount > differences.length;
+  const differences = html`
+    <p>${button('Download the list', () => downloadDifferences(check))}</p>
+    ${table(shown, row => shown.indexOf(row), columns)}
+  `;
   return html`
     <p class="alert ${differenceCount === 0 ? 'good' : 'warning'}">
-      Checked ${plural(checked, 'number')} and found ${plural(differenceCount, 'difference')}.
+      Checked ${plural(Number(result.entryCount), 'number')} and found ${plural(differenceCount, 'difference')}.
     </p>
-    <p>${notes} The numbers of trimmed periods count as not in the register.</p>
-    ${isTruncated && html`<p>These are the first ${differences.length}. <code>ordo seq check</code> lists all.</p>`}
-    ${differenceCount > 0 && table(differences, row => row.number, columns)}
+    ${differenceCount > 0 && facts(counts)}
+    <p>${notes.filter(Boolean).join(' ')}</p>
+    ${differenceCount > 0 && differences}
   `;
 }

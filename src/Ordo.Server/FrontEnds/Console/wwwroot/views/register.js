@@ -19,7 +19,7 @@ import { openDialog } from '../dialog.js';
 import { formatBytes, formatPerson, formatTime, shell } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
-import { checkRegister, findEntry } from './register-check.js';
+import { checkRegister } from './register-check.js';
 import { reportLink, sequencePath, useSequence } from './sequences.js';
 
 const statusChoices = [
@@ -48,7 +48,7 @@ export function Register({ name, query, permissions }) {
   const actions = [
     linkButton('Periods and history', link(['sequences', name])),
     query.period && linkButton('Report', reportLink(name, query.period)),
-    button('Check numbers in use', () => checkRegister(sequencePath(name), query)),
+    button('Check numbers in use', () => checkRegister(name, registerPath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
   const noRows =
@@ -156,6 +156,18 @@ function voidNumber(name, number) {
       return `${number} is void.`;
     },
   });
+}
+
+/** Returns the entry of a complete number, or null if the register has none. */
+async function findEntry(path, number, signal) {
+  try {
+    return (await get(path, { number }, signal)).entries[0];
+  } catch (error) {
+    if (['not-found', 'number-trimmed'].includes(error.code)) {
+      return null;
+    }
+    throw error;
+  }
 }
 
 function exportCsv(name, query) {
