@@ -60,8 +60,12 @@
       href: runbooks/three-machines.md
     - name: Back up a cluster
       href: runbooks/back-up.md
+    - name: Choose a recovery
+      href: runbooks/choose-a-recovery.md
     - name: Restore a backup
       href: runbooks/restore.md
+    - name: Go back to an earlier backup
+      href: runbooks/roll-back.md
     - name: Run a standby in another site
       href: runbooks/standby.md
     - name: Upgrade a cluster

@@ -119,6 +119,12 @@ public enum CommandStatus
     /// <summary>The sequence has already resumed, and skipped fewer IDs then than the command requests.</summary>
     SkipTooLate = 42,
 
+    /// <summary>
+    /// The sequence was deleted, and a restore may have lost its last IDs. It can be created again once a
+    /// <see cref="ResumeSequenceCommand"/> has named it.
+    /// </summary>
+    DeletedSequenceMustBeNamed = 43,
+
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,
 

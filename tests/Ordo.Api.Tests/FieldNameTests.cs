@@ -94,6 +94,8 @@ public sealed class FieldNameTests
         // In .NET, a property named Exceptions would suggest a list of errors.
         "ListEntriesRequest.exceptions",
         "RegisterFilter.onlyExceptions",
+        // Only a report reads at an earlier position.
+        "ListEntriesRequest.position",
         // The handle has the name.
         "PublishResponse.name",
     ];

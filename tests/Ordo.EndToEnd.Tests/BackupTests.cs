@@ -384,57 +384,6 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public async Task Restore_warns_if_the_retired_data_is_newer_than_the_backup()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
-        await cluster.RunOrdoAndGetOutputAsync("backup", "old.backup");
-        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
-        await cluster.RunOrdoAndGetOutputAsync("backup", "current.backup");
-        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
-        var retired = Path.Combine(cluster.WorkingDirectory, "ordo-data", "member-1");
-
-        Assert.DoesNotContain(
-            "retired",
-            await RestoreBesideRetiredDataAsync("current.backup"),
-            StringComparison.Ordinal
-        );
-        var report = await RestoreBesideRetiredDataAsync("old.backup");
-        Assert.Contains($"'ordo cluster recover {retired} --accept-data-loss'", report, StringComparison.Ordinal);
-
-        // Data of another cluster counts only if it was written after the backup.
-        await using var other = await OrdoUpCluster.StartAsync(members: 1);
-        await other.RunOrdoAndGetOutputAsync("backup", Path.Combine(cluster.WorkingDirectory, "later.backup"));
-        await other.OrdoUpProcess.TerminateAndWaitAsync();
-        Assert.DoesNotContain("retired", await RestoreBesideRetiredDataAsync("later.backup"), StringComparison.Ordinal);
-        retired = Path.Combine(other.WorkingDirectory, "ordo-data", "member-1");
-        Assert.Contains(
-            "holds another cluster",
-            await RestoreBesideRetiredDataAsync("current.backup"),
-            StringComparison.Ordinal
-        );
-
-        await File.WriteAllTextAsync(
-            Path.Combine(retired, MemberDirectory.IdentityFileName),
-            "damage",
-            TestContext.Current.CancellationToken
-        );
-        Assert.Contains("cannot be read", await RestoreBesideRetiredDataAsync("old.backup"), StringComparison.Ordinal);
-
-        async Task<string> RestoreBesideRetiredDataAsync(string backup)
-        {
-            var data = Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, $"{Guid.NewGuid()}")).FullName;
-            Directory.Move(retired, Path.Combine(data, "retired"));
-            retired = Path.Combine(data, "retired");
-            var result = await TestChildProcess.RunOrdoAsync(
-                cluster.WorkingDirectory,
-                ["restore", backup, "--config", "ordo-data/ordo.json", "--data", data]
-            );
-            return string.Join('\n', result.AssertSuccess());
-        }
-    }
-
-    [Fact]
     public async Task Interrupted_restore_blocks_startup_until_it_is_repeated()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

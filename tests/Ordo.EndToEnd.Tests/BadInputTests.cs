@@ -175,7 +175,7 @@ public sealed class BadInputTests(SharedMember shared)
         );
         (await cluster.RunOrdoAsync("seq", "create", "tickets")).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,
-            "'ordo seq delete tickets --purge'"
+            "start 130"
         );
         Assert.Equal(
             ["purged tickets"],

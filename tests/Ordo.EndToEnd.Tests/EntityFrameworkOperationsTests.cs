@@ -27,8 +27,15 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
             using var before = await StartApplicationAsync(original);
             await WaitForNumberAsync(before, await SaveAsync(before, month: 1));
             await WaitForNumberAsync(before, await SaveAsync(before, month: 2));
+            var invoices = original.GetSequence("invoices");
+            var unused = await invoices.NextNumberAsync(
+                new DateOnly(2026, 2, 1),
+                cancellationToken: TestCancellationToken
+            );
+            await invoices.VoidNumberAsync(unused.Number, "jam", TestCancellationToken);
         }
 
+        await cluster.RunOrdoAndGetOutputAsync("seq", "export-voids", "voids.json");
         await cluster.ReplaceWithBackupAsync("empty.backup");
         await using var restored = CreateClient(cluster.GetMemberClient(1));
         using var application = await StartApplicationAsync(restored);
@@ -37,11 +44,13 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         await using var context = BillingContext.Create(application);
         Assert.Equal(2, (await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken)).Count);
 
-        var plan = await context.PlanResumeAsync(cancellationToken: TestCancellationToken);
+        await using var voids = File.OpenRead(Path.Combine(cluster.WorkingDirectory, "voids.json"));
+        var options = new ResumeOptions { Voids = [await VoidExport.ReadAsync(voids, TestCancellationToken)] };
+        var plan = await context.PlanResumeAsync(options, cancellationToken: TestCancellationToken);
         Assert.Empty(plan.Errors);
         Assert.Contains("invoices", plan.ToString(), StringComparison.Ordinal);
         await plan.ApplyAsync(TestCancellationToken);
-        Assert.Equal("2026/03/3", await WaitForNumberAsync(application, pending));
+        Assert.Equal("2026/03/4", await WaitForNumberAsync(application, pending));
         var chain = await context.Invoices.InStoredOrder("invoices").ToListAsync(TestCancellationToken);
         Assert.Equal(chain[2].ComputeHash(chain[1], lines: []), chain[2].Hash);
 

@@ -105,6 +105,31 @@ internal sealed partial class BackupDirectory : IDisposable
             : Open(directory, manifest);
     }
 
+    /// <summary>Lists the manifests that come after a chosen one in its directory, newest first.</summary>
+    /// <returns>One list for each cluster. There is none if the path is not that of a readable manifest.</returns>
+    public static IEnumerable<List<string>> ListLaterBackupsByCluster(string manifestPath)
+    {
+        if (!manifestPath.EndsWith(BackupManifest.Extension, StringComparison.Ordinal) || !File.Exists(manifestPath))
+        {
+            return [];
+        }
+
+        var backups = ListBackups(Path.GetDirectoryName(manifestPath)!);
+        var index = backups.FindIndex(backup => backup.Path == manifestPath);
+        var chosen = index < 0 ? null : backups[index].Manifest;
+
+        // The counters of two directories that were copied together say nothing about their order.
+        return backups
+            .Where(
+                (backup, position) =>
+                    chosen is not null
+                    && backup.Manifest is not null
+                    && (position < index || backup.Manifest.Time > chosen.Time)
+            )
+            .GroupBy(backup => backup.Manifest!.ClusterId, backup => backup.Path)
+            .Select(paths => paths.ToList());
+    }
+
     /// <summary>Opens the files that a manifest lists. The manifest need not be committed yet.</summary>
     public Backup Open(BackupManifest manifest) => Open(_root.DirectoryPath, manifest);
 

@@ -39,7 +39,7 @@ internal static class RestoreCommand
             BackupInput.CreateArgument(
                 "From a directory with the backups of one cluster, the newest complete one is used."
             ),
-            (parsed, path, import, _) =>
+            (parsed, path, import, _, _) =>
                 BackupInput.Read(path, BackupDirectory.OpenNewestComplete, backup =>
                     ConvertedBackup.IsNeededFor(backup.Manifest)
                         ? ConvertAndLoad(backup, import, isConfirmed: parsed.GetValue(yes))
@@ -73,12 +73,13 @@ internal static class RestoreCommand
             acceptDataLoss,
         };
         command.IsOffline = true;
-        return WithRestoreAction(command, directory, (parsed, path, import, users) =>
+        return WithRestoreAction(command, directory, (parsed, path, import, users, target) =>
             SurvivingMember.Read(
                 path,
                 import,
                 parsed.GetValue(acceptDataLoss),
-                dropsAllUsers: users.NewAdminToken is not null
+                dropsAllUsers: users.NewAdminToken is not null,
+                target.HasAdminToken
             )
         );
     }
@@ -116,7 +117,7 @@ internal static class RestoreCommand
     private static CliCommand WithRestoreAction(
         CliCommand command,
         Argument<string> source,
-        Func<ParseResult, string, SnapshotImport, RestoreDropUserOptions.UserChanges, RestoreSource> read
+        Func<ParseResult, string, SnapshotImport, RestoreDropUserOptions.UserChanges, RestoreTarget, RestoreSource> read
     )
     {
         var data = new Option<string?>("--data")
@@ -147,6 +148,8 @@ internal static class RestoreCommand
         Array.ForEach<Option>([data, members, basePort, config, member, insecure], command.Add);
         var users = new RestoreDropUserOptions();
         users.AddTo(command);
+        var newerData = new NewerDataOptions();
+        newerData.AddTo(command);
         command.SetAction(parsed =>
         {
             var path = parsed.GetValue(config);
@@ -166,12 +169,15 @@ internal static class RestoreCommand
             InsecureOption.ApplyToEnvironment(parsed, insecure);
             var sourcePath = parsed.GetRequiredValue(source);
             var userChanges = users.Parse(parsed);
-            Restore(
-                import => read(parsed, sourcePath, import, userChanges),
-                CreateTarget,
-                userChanges,
-                parsed.WantsJson
-            );
+            Restore(ReadSource, CreateTarget, userChanges, parsed.WantsJson);
+
+            CheckedSource ReadSource(PendingRestore restore, RestoreTarget target)
+            {
+                var others = OtherStates.Read(restore, target, sourcePath);
+                var loaded = read(parsed, sourcePath, restore.Import, userChanges, target);
+                var exportIds = newerData.RefuseOrExport(parsed, loaded, others.Readable);
+                return new CheckedSource(loaded, newerData.GetExportPath(parsed), exportIds, others.Notes);
+            }
 
             RestoreTarget CreateTarget() =>
                 path is null
@@ -186,7 +192,7 @@ internal static class RestoreCommand
     }
 
     private static void Restore(
-        Func<SnapshotImport, RestoreSource> read,
+        Func<PendingRestore, RestoreTarget, CheckedSource> read,
         Func<RestoreTarget> createTarget,
         RestoreDropUserOptions.UserChanges users,
         bool json
@@ -203,9 +209,11 @@ internal static class RestoreCommand
             // Reading the source can take long, so first check everything that does not depend on its users.
             target.EnsureSecured(hasUsers: true);
             IReadOnlyList<string> unknownUsers = [];
-            var (source, configuration) = target.WriteRestoredCluster(import =>
+            CheckedSource? input = null;
+            var (source, configuration) = target.WriteRestoredCluster(restore =>
             {
-                var loaded = read(import);
+                input = read(restore, target);
+                var loaded = input.Source;
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(loaded.State, now);
                 target.EnsureSecured(hasUsers: loaded.State.AccessControl.Users.Count > 0);
@@ -213,18 +221,17 @@ internal static class RestoreCommand
                     .ClusterFile.Members.Select(member => member.Id)
                     .Where(id => id != target.FirstMemberId);
                 var first = new MemberId(target.FirstMemberId);
-                return (
-                    loaded,
-                    ClusterRestore.PrepareNewCluster(
-                        loaded.State,
-                        first,
-                        others,
-                        target.UsesPeerTls,
-                        now,
-                        target.LogBackend,
-                        backupTime: loaded.Backup?.Time
-                    )
+                var prepared = ClusterRestore.PrepareNewCluster(
+                    loaded.State,
+                    first,
+                    others,
+                    target.UsesPeerTls,
+                    now,
+                    target.LogBackend,
+                    backupTime: loaded.Backup?.Time
                 );
+                RestoredSequences.AwaitExports(loaded.State, input.ExportIds);
+                return (loaded, prepared);
             });
             isRestored = true;
             var (sourceClusterId, state, backup) = source;
@@ -245,16 +252,14 @@ internal static class RestoreCommand
             RestoreReport.Write(
                 report,
                 state,
-                json && users.NewAdminToken is not null ? "see adminToken in the JSON output" : users.NewAdminToken
+                json && users.NewAdminToken is not null ? "see adminToken in the JSON output" : users.NewAdminToken,
+                target.HasAdminToken
             );
+            WriteExports(report, input!, state);
             report.WriteLine($"Next step: {target.NextStep}");
 
-            // The warning can overrule the next step, so it comes last.
-            if (backup is not null && RetiredData.Compare(target.FirstMemberDataDirectory, backup) is { } warning)
-            {
-                report.WriteLine(warning);
-            }
-
+            // A note can overrule the next step, so the notes come last.
+            input!.Notes.ForEach(report.WriteLine);
             if (json)
             {
                 JsonOutput.Print(
@@ -301,4 +306,32 @@ internal static class RestoreCommand
             throw new CommandException($"Nothing was restored: {failure.Message}");
         }
     }
+
+    private static void WriteExports(TextWriter report, CheckedSource input, OrdoState state)
+    {
+        if (input.ExportPath is { } path)
+        {
+            report.WriteLine(
+                input.ExportIds.Count > 0
+                    ? $"The newer numbers and voids are in {path}. Pass it to 'ordo seq resume --voids'."
+                    : $"No newer data was found, so {path} lists no numbers."
+            );
+        }
+
+        if (state.Sequences.AwaitedExports.Except(input.ExportIds).Any())
+        {
+            report.WriteLine("The resume also needs the file that --export-newer wrote in an earlier restore.");
+        }
+    }
+
+    /// <summary>A source that has been compared with the other states on this machine.</summary>
+    /// <param name="ExportPath">The file of --export-newer, or null.</param>
+    /// <param name="ExportIds">The IDs in that file.</param>
+    /// <param name="Notes">Sentences about the data that was not compared.</param>
+    private sealed record CheckedSource(
+        RestoreSource Source,
+        string? ExportPath,
+        IReadOnlyList<string> ExportIds,
+        List<string> Notes
+    );
 }

@@ -8,11 +8,18 @@ internal static class RestoreReport
     /// <param name="output">Where to write.</param>
     /// <param name="state">The state with which the new cluster starts.</param>
     /// <param name="newAdminToken">The token of the admin that replaced all users, or null.</param>
-    public static void Write(TextWriter output, OrdoState state, string? newAdminToken)
+    /// <param name="hasAdminToken">Whether the members have the setting access:adminToken.</param>
+    public static void Write(TextWriter output, OrdoState state, string? newAdminToken, bool hasAdminToken)
     {
         output.WriteLine("All later changes are lost. Every sequence is suspended until you run 'ordo seq resume'.");
-        WriteUsers(output, state.AccessControl.Users, newAdminToken);
+        WriteUsers(output, state.AccessControl.Users, newAdminToken, hasAdminToken);
     }
+
+    /// <summary>Says who can use a cluster whose state has no users.</summary>
+    public static string DescribeAccessWithoutUsers(bool hasAdminToken) =>
+        hasAdminToken
+            ? "The state has no users, so the members accept only the token of the setting access:adminToken."
+            : "The state has no users, so the cluster is open to everyone who can reach it.";
 
     /// <summary>Lists everything that can sign in, with one item for each user and each bound identity.</summary>
     public static IEnumerable<string> ListCredentials(IEnumerable<AccessUser> users)
@@ -33,7 +40,12 @@ internal static class RestoreReport
         }
     }
 
-    private static void WriteUsers(TextWriter output, IReadOnlyList<AccessUser> users, string? newAdminToken)
+    private static void WriteUsers(
+        TextWriter output,
+        IReadOnlyList<AccessUser> users,
+        string? newAdminToken,
+        bool hasAdminToken
+    )
     {
         if (newAdminToken is not null)
         {
@@ -50,7 +62,7 @@ internal static class RestoreReport
 
         if (users.Count == 0)
         {
-            output.WriteLine("The backup has no users, so the cluster is open to everyone.");
+            output.WriteLine(DescribeAccessWithoutUsers(hasAdminToken));
             return;
         }
 

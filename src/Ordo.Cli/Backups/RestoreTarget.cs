@@ -29,6 +29,17 @@ internal sealed record RestoreTarget(
     OrdoMemberOptions Options
 )
 {
+    /// <summary>What an interrupted <c>ordo-retire</c> leaves. It must be repeated first.</summary>
+    private const string PartlyRetiredName = "retired.partial";
+
+    /// <summary>
+    /// The data directories that an existing configuration names, with that of the first member first.
+    /// </summary>
+    private IReadOnlyList<string> ConfiguredDirectories { get; init; } = [];
+
+    /// <summary>Whether the members require the configured admin token while the cluster has no users.</summary>
+    public bool HasAdminToken => Options.FirstAdminToken.Length > 0;
+
     public static RestoreTarget ForUpCommand(string data, int members, int basePort)
     {
         var cluster = ClusterFile.Create(members, basePort);
@@ -62,7 +73,27 @@ internal sealed record RestoreTarget(
             ConfigPathToWrite: null,
             $"Start member {first} with its data in {directory}, and any other members without data.",
             options
-        );
+        )
+        {
+            ConfiguredDirectories =
+            [
+                Path.GetFullPath(options.DataDirectory),
+                .. settings.ClusterFile.Members.Select(entry => ClusterFile.GetDataDirectory(config, entry)),
+            ],
+        };
+    }
+
+    /// <summary>Returns the full paths of the directories in which an old member may have left its data.</summary>
+    public IEnumerable<string> FindOldDataDirectories()
+    {
+        var retired = ConfiguredDirectories.Prepend(FirstMemberDataDirectory).SelectMany(RetiredData.FindNear);
+
+        // With --data, the old member's directory can still be in its configured place.
+        var configured = ConfiguredDirectories.Take(1).Where(Directory.Exists);
+        return retired
+            .Concat(configured)
+            .Select(Path.TrimEndingDirectorySeparator)
+            .Except([Path.TrimEndingDirectorySeparator(FirstMemberDataDirectory)]);
     }
 
     /// <exception cref="CommandException">The new cluster would be open to other machines.</exception>
@@ -91,12 +122,17 @@ internal sealed record RestoreTarget(
                 && Directory
                     .EnumerateDirectories(DataDirectory)
                     .Select(Path.GetFileName)
-                    .All(name => name == "lost+found" || name == Path.GetFileName(FirstMemberDataDirectory));
+                    .All(name =>
+                        name == "lost+found"
+                        || RetiredData.IsRetired(name!)
+                        || name == Path.GetFileName(FirstMemberDataDirectory)
+                    );
         if (!canRepeat)
         {
             throw new CommandException(
-                $"'{DataDirectory}' is in use: it already contains files. Stop its member and move them away "
-                    + "(see 'ordo-retire --help' on an installed machine), or pass an empty directory to --data."
+                $"'{DataDirectory}' is in use: it already contains files. Stop its member, and move them into its "
+                    + "subdirectory 'retired', so that the restore can check whether they are newer. On an installed "
+                    + "machine, 'ordo-retire --yes' does that."
             );
         }
     }
@@ -108,7 +144,7 @@ internal sealed record RestoreTarget(
     /// If this callback fails, the directory is left as it was before.
     /// </param>
     public (RestoreSource Source, ClusterConfiguration Configuration) WriteRestoredCluster(
-        Func<SnapshotImport, (RestoreSource Source, ClusterConfiguration Configuration)> prepare
+        Func<PendingRestore, (RestoreSource Source, ClusterConfiguration Configuration)> prepare
     )
     {
         string[] innermostFirst =
@@ -125,7 +161,7 @@ internal sealed record RestoreTarget(
         );
         try
         {
-            var prepared = prepare(restore.Import);
+            var prepared = prepare(restore);
             restore.WriteMemberFiles(new MemberId(FirstMemberId), prepared.Configuration, prepared.Source.State);
             if (ConfigPathToWrite is not null)
             {
@@ -156,12 +192,8 @@ internal sealed record RestoreTarget(
     // A new ext4 volume contains lost+found, and ordo-retire leaves the old data. A member that has waited for a
     // cluster leaves its identity file. PendingRestore does not replace an identity that belongs to a cluster.
     private static bool MayRemain(string path) =>
-        Path.GetFileName(path)
-            is "lost+found"
-                or RetiredData.DirectoryName
-                or StorageLock.FileName
-                or MemberDirectory.IdentityFileName
-        || Path.GetFileName(path).StartsWith("retired.~", StringComparison.Ordinal);
+        Path.GetFileName(path) is "lost+found" or StorageLock.FileName or MemberDirectory.IdentityFileName
+        || (RetiredData.IsRetired(path) && Path.GetFileName(path) != PartlyRetiredName);
 
     /// <summary>Returns "user:group" if root restores into another user's directory, and rejects links.</summary>
     private string? FindOtherOwner()

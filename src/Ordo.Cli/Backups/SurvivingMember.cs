@@ -13,7 +13,13 @@ namespace Ordo.Cli.Backups;
 internal static class SurvivingMember
 {
     /// <exception cref="CommandException">An option is missing. The message says what would be lost.</exception>
-    public static RestoreSource Read(string path, SnapshotImport target, bool acceptsDataLoss, bool dropsAllUsers)
+    public static RestoreSource Read(
+        string path,
+        SnapshotImport target,
+        bool acceptsDataLoss,
+        bool dropsAllUsers,
+        bool hasAdminToken
+    )
     {
         using var progress = new BackupProgress("copying", CancellationToken.None);
         var (cluster, state, droppedCount) = MemberRecovery.Read(
@@ -46,11 +52,13 @@ internal static class SurvivingMember
 
         if (!acceptsDataLoss)
         {
-            var access =
-                users.Count == 0
-                    ? "The state has no users, so the cluster is open to everyone unless you pass --drop-all-users."
-                    : "Unless you drop them, these users return with their credentials, even if they were revoked "
-                        + $"later: {string.Join("; ", RestoreReport.ListCredentials(users))}.";
+            var access = (dropsAllUsers, users.Count) switch
+            {
+                (true, _) => "A new admin will replace all users.",
+                (_, 0) => RestoreReport.DescribeAccessWithoutUsers(hasAdminToken),
+                _ => "Unless you drop them, these users return with their credentials, even if they were revoked "
+                    + $"later: {string.Join("; ", RestoreReport.ListCredentials(users))}.",
+            };
             throw Refuse($"{access} If no other member or backup is newer, add --accept-data-loss.");
         }
 

@@ -7,6 +7,7 @@ using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Server.Json;
 using Proto = Ordo.Protocol.V1;
+using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
 namespace Ordo.Cli.Registers;
 
@@ -64,11 +65,10 @@ internal static class SeqReportCommand
             CancellationToken.None
         );
         var state = response.Counters.Any(counter => counter.ClosedAt is not null) ? "closed" : "open";
-        List<RegisterEntry>? exceptions = null;
+        List<Proto.RegisterEntry>? exceptions = null;
         try
         {
-            var filter = new RegisterFilter { Period = period, OnlyExceptions = true };
-            exceptions = await sequence.ListEntriesAsync(filter).ToListAsync();
+            exceptions = await ListExceptionsAsync(client, sequence.Name, period, response.Position);
         }
         catch (OrdoRejectedException failure) when (failure.ErrorCode == OrdoErrorCode.NumberTrimmed)
         {
@@ -77,6 +77,9 @@ internal static class SeqReportCommand
 
         var history = new Proto.ListAuditRecordsRequest { Name = sequence.Name };
         var records = await AuditCommand.ListRecordsAsync(client, history).ToListAsync();
+
+        // A member of the previous version sends neither a position nor an offset.
+        records.RemoveAll(record => response.Position > 0 && record.Offset > response.AuditOffset);
         return new Report(
             sequence.Name,
             period,
@@ -92,6 +95,30 @@ internal static class SeqReportCommand
         bool IsListedChange(Proto.AuditRecord record) =>
             record.Action.StartsWith("sequence.", StringComparison.Ordinal)
             || (exceptions is null && record.Action == "number.void");
+    }
+
+    private static async Task<List<Proto.RegisterEntry>> ListExceptionsAsync(
+        OrdoClient client,
+        string name,
+        string period,
+        ulong position
+    )
+    {
+        var request = new Proto.ListEntriesRequest
+        {
+            Name = name,
+            Period = period,
+            Exceptions = true,
+        };
+        if (position > 0)
+        {
+            request.Position = position;
+        }
+
+        return await client
+            .StreamInvoker.ReadAsync(member => member.Registers.ListEntries(request), CancellationToken.None)
+            .SelectMany(page => page.Entries)
+            .ToListAsync();
     }
 
     private static void PrintText(Report report)
@@ -123,18 +150,15 @@ internal static class SeqReportCommand
         var numbers = new TextTable("number", "status", "time", "by", "reason");
         foreach (var entry in report.Exceptions ?? [])
         {
-            var range = entry.LastNumber is { } last ? $"{entry.Number} to {last}" : entry.Number;
-
-            // Only an issued number has a date. A void inside a range no longer shows which kind of range that was.
-            if (entry.Date is null)
+            var range = entry.HasLastNumber ? $"{entry.Number} to {entry.LastNumber}" : entry.Number;
+            var status = ApiJson.GetName(entry.Kind);
+            if (entry.Kind == Proto.EntryKind.Void)
             {
-                var status = entry.Kind == NumberKind.Void ? "skipped or restored" : ApiJson.GetName(entry.Kind);
-                AddRow(range, status, entry.CreatedAt, entry.CreatedBy, entry.CreatedBySubject, entry.Reason);
+                AddRow(range, status, entry.VoidedAt, entry.VoidedBy, entry.VoidedBySubject, entry.VoidReason);
             }
-
-            if (entry.Kind == NumberKind.Void)
+            else
             {
-                AddRow(range, "void", entry.VoidedAt, entry.VoidedBy, entry.VoidedBySubject, entry.VoidReason);
+                AddRow(range, status, entry.CreatedAt, entry.CreatedBy, entry.CreatedBySubject, entry.Reason);
             }
         }
 
@@ -142,13 +166,13 @@ internal static class SeqReportCommand
         PrintSection("Exceptions among the numbers", report.Exceptions is [_, ..] ? numbers : null, absence);
         PrintChanges("Exceptions in all periods (purges, and changes after closing)", report.ExceptionalChanges);
 
-        void AddRow(string range, string status, DateTimeOffset? time, string? user, string? subject, string? reason) =>
+        void AddRow(string range, string status, Timestamp? time, string user, string subject, string reason) =>
             numbers.AddRow(
                 range,
                 status,
-                JsonOutput.FormatTime(time)!,
-                AuditText.FormatPerson(user, subject),
-                reason ?? ""
+                JsonOutput.FormatTime(time?.ToDateTimeOffset()) ?? "",
+                AuditText.FormatPerson(user.Length > 0 ? user : null, subject),
+                reason
             );
     }
 
@@ -179,7 +203,7 @@ internal static class SeqReportCommand
                 ["period"] = report.Period,
                 ["state"] = report.State,
                 ["counters"] = ToJson(report.Counters),
-                ["exceptions"] = report.Exceptions is { } entries ? ToJson(entries.Select(ProtoMapper.ToProto)) : null,
+                ["exceptions"] = report.Exceptions is { } entries ? ToJson(entries) : null,
                 ["exceptionalChanges"] = ToJson(report.ExceptionalChanges),
                 ["changes"] = ToJson(report.Changes),
                 ["historyStart"] = JsonOutput.FormatTime(report.HistoryStart),
@@ -195,7 +219,7 @@ internal static class SeqReportCommand
         string Period,
         string State,
         List<Proto.RegisterPeriod> Counters,
-        List<RegisterEntry>? Exceptions,
+        List<Proto.RegisterEntry>? Exceptions,
         List<Proto.AuditRecord> ExceptionalChanges,
         List<Proto.AuditRecord> Changes,
         DateTimeOffset? HistoryStart

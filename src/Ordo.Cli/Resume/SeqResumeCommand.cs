@@ -50,6 +50,15 @@ internal static partial class SeqResumeCommand
             0,
             long.MaxValue
         );
+        var voids = VoidFiles.CreateOption();
+        var acceptIncomplete = new Option<string[]>("--accept-incomplete")
+        {
+            Description =
+                "Resume these sequences even if the file ends before their last number that is not void. This can "
+                + "repeat numbers, unless you know that no document has the missing ones. Takes one or more names.",
+            HelpName = "SEQUENCE",
+            AllowMultipleArgumentsPerToken = true,
+        };
         var createLike = CommonOptions.Text(
             "--create-like",
             "SEQUENCE",
@@ -65,8 +74,9 @@ internal static partial class SeqResumeCommand
             "resume",
             "Resumes suspended sequences after a restore. Each continues after its highest numbers in use.",
             "ordo seq resume --used used.csv --all",
+            "ordo seq resume --used used.csv --voids voids.json --all",
             "ordo seq resume --used used.csv --all --skip 10000 --dry-run",
-            "ordo seq resume --used export.csv --used voided.csv --sequence invoices"
+            "ordo seq resume --used shop.csv --used store.csv --sequence invoices"
         )
         {
             used,
@@ -74,6 +84,8 @@ internal static partial class SeqResumeCommand
             column,
             all,
             skip,
+            voids,
+            acceptIncomplete,
             createLike,
             noWait,
             dryRun,
@@ -95,6 +107,8 @@ internal static partial class SeqResumeCommand
             {
                 All = parsed.GetValue(all),
                 Skip = parsed.GetValue(skip),
+                Voids = await VoidFiles.ReadAsync(parsed.GetValue(voids) ?? []),
+                AcceptIncomplete = [.. (parsed.GetValue(acceptIncomplete) ?? []).SelectMany(names => names.Split(','))],
                 DefineMissing = _ => definition,
                 WaitForVoters = !parsed.GetValue(noWait),
             };
@@ -200,9 +214,14 @@ internal static partial class SeqResumeCommand
     {
         if (!run.Errors.IsEmpty)
         {
-            var hint = plan.Sequences.Exists(sequence => sequence is { Existing: null, Definition: null })
-                ? " To create the missing sequences, add --create-like SEQUENCE."
+            var hint = plan.Sequences.Exists(sequence => sequence is { IsMissing: true, Definition: null })
+                ? " Create a missing sequence with its original settings, or copy them with --create-like SEQUENCE."
                 : "";
+            if (plan.Sequences.Exists(sequence => sequence.IsIncomplete))
+            {
+                hint += " Only if you know that the export has every document, add --accept-incomplete with the names.";
+            }
+
             throw new CommandException(
                 $"{FormatCount(run.Errors.Count)} failed. Fix the errors above, and run the command again.{hint}"
             );
@@ -211,19 +230,36 @@ internal static partial class SeqResumeCommand
 
     private static string Summarize(ResumeRun run)
     {
-        var newNames = run.HasResumedNewNames ? " and new names" : "";
-        var resumed = $"Resumed {FormatCount(run.ResumedCount)}{newNames}.";
-        var raised =
-            $"Raised {FormatCount(run.RaisedCount)} that had already resumed. "
-            + "Check the numbers that were issued since then for duplicates.";
-        return run switch
+        if (!run.HasChanged)
         {
-            { HasChanged: false, Errors.Count: 0 } => "Nothing changed.",
-            { HasChanged: false } => "Nothing was resumed.",
-            { RaisedCount: 0 } => resumed,
-            { ResumedCount: 0, HasResumedNewNames: false } => raised,
-            _ => $"{resumed} {raised}",
-        };
+            return run.Errors.IsEmpty ? "Nothing changed." : "Nothing was resumed.";
+        }
+
+        List<string> sentences = [];
+        if (run.ResumedCount > 0 || run.HasResumedNewNames)
+        {
+            sentences.Add(
+                $"Resumed {FormatCount(run.ResumedCount)}{(run.HasResumedNewNames ? " and new names" : "")}."
+            );
+        }
+
+        if (run.VoidedCount > 0)
+        {
+            sentences.Add($"Voided {run.VoidedCount:N0} {(run.VoidedCount == 1 ? "number" : "numbers")} again.");
+        }
+
+        if (run.DeletedCount > 0)
+        {
+            sentences.Add($"Recorded the last ID of {FormatCount(run.DeletedCount)} that had been deleted.");
+        }
+
+        if (run.RaisedCount > 0)
+        {
+            sentences.Add($"Raised {FormatCount(run.RaisedCount)} that had already resumed.");
+            sentences.Add("Check the numbers that were issued since then for duplicates.");
+        }
+
+        return string.Join(' ', sentences);
     }
 
     private static string FormatCount(int count) => count == 1 ? "1 sequence" : $"{count:N0} sequences";
@@ -233,12 +269,16 @@ internal static partial class SeqResumeCommand
             run.HasChanged,
             run.ResumedCount,
             run.HasResumedNewNames,
-            plan.Changes.Where(change => !change.IsOmitted).Select(change => change.Name),
+            plan.Changes.Where(change => change is { IsOmitted: false, IsDeleted: false })
+                .Select(change => change.Name),
             plan.Changes.Where(change => change.Definition is not null).Select(change => change.Name),
             from change in plan.Changes
-            from counter in change.Counters.Values
+            from counter in change.Counters
             select new CounterJson(change.Name, counter.HasLast ? counter.Last : null, counter.Highest, counter.Ahead),
             plan.Sequences.Where(item => item is { IsOmitted: true, IsSuspended: true }).Select(item => item.Name),
+            plan.Sequences.Where(item => item.IsIncomplete).Select(item => item.Name),
+            plan.Sequences.Where(item => item.IsDeleted).Select(item => item.Name),
+            run.VoidedCount,
             plan.Warnings,
             run.Errors
         );
@@ -253,6 +293,9 @@ internal static partial class SeqResumeCommand
         IEnumerable<string> Missing,
         IEnumerable<CounterJson> Counters,
         IEnumerable<string> Omitted,
+        IEnumerable<string> Incomplete,
+        IEnumerable<string> Deleted,
+        int VoidedCount,
         IEnumerable<string> Warnings,
         IReadOnlyDictionary<string, string> Errors
     );

@@ -22,6 +22,7 @@ internal static class SeqCommand
             CreateGetCommand(),
             CreateUpdateCommand(),
             CreateAdvanceCommand(),
+            SeqExportVoidsCommand.Create(),
             SeqResumeCommand.Create(),
             ExpireKeysCommand.Create(
                 NameArgument.ForSequence("A sequence without a format. The keys of document numbers never expire."),

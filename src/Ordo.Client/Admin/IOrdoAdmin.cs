@@ -269,8 +269,9 @@ public interface IOrdoAdmin
     /// <returns>The plan, which lists the numbers and sequences that the cluster would reject.</returns>
     /// <exception cref="ArgumentException">An option or the name of a sequence is invalid.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// There are no numbers although a suspended sequence has issued some, more than 100,000 sequences are missing, or
-    /// the caller may not use <see cref="ResumeOptions.All"/>.
+    /// There are no numbers although a suspended sequence has issued some, more than 100,000 sequences are missing, the
+    /// export of the restore is not among <see cref="ResumeOptions.Voids"/>, or the caller may not use
+    /// <see cref="ResumeOptions.All"/>.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
     Task<ResumePlan> PlanResumeAsync(

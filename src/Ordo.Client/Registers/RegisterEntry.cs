@@ -5,6 +5,9 @@ namespace Ordo.Client;
 public sealed record RegisterEntry
 {
     /// <summary>The formatted number, or the first one of a range.</summary>
+    /// <remarks>
+    /// A skipped or restored number has no date. Digits that depend on it are question marks, as in INV/2026/??/0002.
+    /// </remarks>
     public required string Number { get; init; }
 
     /// <summary>The name of its period.</summary>

@@ -14,7 +14,11 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
 
     public SequenceInfo? Existing => existing;
 
-    public SequenceOptions? Definition => definition;
+    public SequenceOptions? Definition => IsDeleted ? null : definition;
+
+    public bool IsMissing => existing is null && !IsDeleted;
+
+    public bool HasFormat => (existing?.Format ?? definition?.Format) is not null;
 
     public string? LastNumber =>
         existing is { Format: null } && existing.LastId >= existing.Start ? $"{existing.LastId}" : existing?.LastNumber;
@@ -34,7 +38,33 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     /// <summary>Whether the cluster rejects the sequence itself, whatever its numbers are.</summary>
     public bool IsRejected { get; set; }
 
-    public Dictionary<(string Period, string Series), ResumeCounter> Counters { get; } = [];
+    /// <summary>Whether the sequence is deleted. It stays so, and at most its remembered ID changes.</summary>
+    public bool IsDeleted { get; set; }
+
+    /// <summary>Whether a deleted sequence of plain IDs has rows that are not IDs, so its last ID is unknown.</summary>
+    public bool HasForeignNumbers { get; set; }
+
+    /// <summary>Whether the sequence stays suspended, because the backup shows that the export is incomplete.</summary>
+    public bool IsIncomplete { get; set; }
+
+    /// <summary>The highest numbers in use.</summary>
+    public Dictionary<(string Period, string Series), ResumeCounter> UsedCounters { get; } = [];
+
+    /// <summary>The highest numbers that the old cluster is known to have issued.</summary>
+    public Dictionary<(string Period, string Series), ResumeCounter> ExportedCounters { get; } = [];
+
+    /// <summary>The number after which each counter continues.</summary>
+    public IEnumerable<ResumeCounter> Counters =>
+        UsedCounters
+            .Concat(ExportedCounters)
+            .GroupBy(pair => pair.Key, pair => pair.Value)
+            .Select(group => group.MaxBy(counter => counter.HighestId)!);
+
+    /// <summary>The voids to repeat.</summary>
+    public List<ExportedVoid> Voids { get; } = [];
+
+    /// <summary>Those of <see cref="Voids"/> that the register already lists.</summary>
+    public HashSet<(string Period, string Series, long Id)> EntriesToVoid { get; } = [];
 
     /// <summary>The series of the counters that have not issued a number.</summary>
     public HashSet<string> NewSeries { get; } = [];
@@ -48,8 +78,13 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
 
     public List<string> Warnings { get; } = [];
 
+    public bool IsRaised => UsedCounters.Values.Concat(ExportedCounters.Values).Any(counter => counter.Ahead > 0);
+
+    /// <summary>Whether the rows let a deleted sequence be created again, which a restore has prevented.</summary>
+    public bool ConfirmsLastId => IsDeleted && WasRestored && !IsOmitted && !HasForeignNumbers;
+
     public bool NeedsChange =>
-        Errors.Count == 0 && (existing is null || IsSuspended || Counters.Values.Any(counter => counter.Ahead > 0));
+        Errors.Count == 0 && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0);
 
     public void KeepSample(UsedNumber row)
     {
@@ -60,12 +95,14 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
         }
     }
 
-    public void KeepHighest(ResumeCounter counter)
+    /// <param name="counters"><see cref="UsedCounters"/> or <see cref="ExportedCounters"/>.</param>
+    /// <param name="counter">A counter of a preview.</param>
+    public void KeepHighest(Dictionary<(string Period, string Series), ResumeCounter> counters, ResumeCounter counter)
     {
         var key = (counter.Period, counter.Series);
-        if (!Counters.TryGetValue(key, out var other) || counter.HighestId > other.HighestId)
+        if (!counters.TryGetValue(key, out var other) || counter.HighestId > other.HighestId)
         {
-            Counters[key] = counter;
+            counters[key] = counter;
         }
 
         if (counter is { HasSeries: true, HasLast: false })

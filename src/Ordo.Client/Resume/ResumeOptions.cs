@@ -16,7 +16,21 @@ public sealed record ResumeOptions
     public long? Skip { get; init; }
 
     /// <summary>
-    /// Returns the settings with which to create a missing sequence, given its name. Without settings, it fails.
+    /// The voids and last numbers of the old cluster. Each counter continues after them too, and the numbers are voided
+    /// again. Without <see cref="All"/>, they apply only to the sequences that the numbers in use name. If the restore
+    /// has exported newer numbers, that export is required.
+    /// </summary>
+    public IReadOnlyList<VoidExport> Voids { get; init; } = [];
+
+    /// <summary>
+    /// The names of the sequences that resume even if the numbers in use end before their last number that is not
+    /// void. That can repeat numbers, unless you know that no document has the missing ones.
+    /// </summary>
+    public IReadOnlyCollection<string> AcceptIncomplete { get; init; } = [];
+
+    /// <summary>
+    /// Returns the settings with which to create a missing sequence, given its name, unless <see cref="Voids"/> has
+    /// them. Without settings, it fails.
     /// </summary>
     public Func<string, SequenceOptions?>? DefineMissing { get; init; }
 

@@ -28,16 +28,21 @@ public sealed class ResumePlan
         IsSuspended = isSuspended;
         Changes = sequences.FindAll(sequence => sequence.NeedsChange && (options.All || !sequence.IsOmitted));
         Errors = [.. sequences.SelectMany(ListErrors, (sequence, error) => $"{sequence.Name}: {error}")];
-        Warnings = [.. Changes.SelectMany(change => change.Warnings, (change, text) => $"{change.Name}: {text}")];
+        Warnings =
+        [
+            .. sequences.SelectMany(sequence => sequence.Warnings, (sequence, text) => $"{sequence.Name}: {text}"),
+        ];
     }
 
     /// <summary>Why sequences will not change. Beyond 10,000 errors, only the first of a sequence is listed.</summary>
     public IReadOnlyList<string> Errors { get; }
 
-    /// <summary>Signs that the numbers in use are incomplete.</summary>
+    /// <summary>
+    /// The gaps that <see cref="ResumeOptions.AcceptIncomplete"/> accepts, and voids that are not repeated.
+    /// </summary>
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <summary>Whether the plan creates, raises or resumes anything.</summary>
+    /// <summary>Whether the plan creates, raises, voids or resumes anything.</summary>
     public bool HasChanges => Changes.Count > 0 || (IsSuspended && ResumesNewNames);
 
     internal ResumeOptions Options { get; }
@@ -86,13 +91,19 @@ public sealed class ResumePlan
         AppendList(text, "Missing sequences to create", created, limit: int.MaxValue);
         var raised =
             from change in Changes
-            from counter in change.Counters.Values
-            where counter.Ahead > 0
+            from counter in change.Counters
+            where counter.Ahead > 0 && !change.IsDeleted
             orderby counter.Ahead descending
             let last = counter.HasLast ? counter.Last : "none"
             select $"{change.Name}: from {last} to {counter.Highest} (+{counter.Ahead:N0})";
         AppendList(text, "Counters to raise, largest change first", raised);
-        var omitted = Changes.FindAll(change => change.IsOmitted);
+        var voids = Changes.SelectMany(change => change.Voids, (change, entry) => $"{change.Name}: {entry.Number}");
+        AppendList(text, "Numbers to void again", voids);
+        var deleted = Sequences.Where(sequence => sequence.IsDeleted).OrderByDescending(sequence => sequence.IsRaised);
+        AppendList(text, "Sequences that stay deleted", deleted.Select(DescribeDeleted));
+        var omitted = Changes.FindAll(change =>
+            change is { IsOmitted: true } and ({ IsSuspended: true } or { IsMissing: true })
+        );
         AppendList(
             text,
             "Sequences to resume that are not in the export",
@@ -101,15 +112,15 @@ public sealed class ResumePlan
         );
         var left = Sequences.Where(sequence => sequence.IsSuspended || sequence.Errors.Count > 0).Except(Changes);
         AppendList(text, "Sequences that fail or stay suspended", left.Select(sequence => sequence.Name));
-        AppendList(text, "Warnings, which can mean that the export is incomplete", Warnings, limit: int.MaxValue);
+        AppendList(text, "Warnings", Warnings, limit: int.MaxValue);
         text.AppendLine();
-        if (Changes.Count > omitted.Count)
+        if (Changes.Exists(change => !change.IsOmitted))
         {
             text.AppendLine("The export must cover every period and series of the sequences that it names.");
             text.AppendLine("A number that is in use but above those in the export can be issued again.");
         }
 
-        if (Options.Skip > 0 && !omitted.Exists(sequence => sequence.Existing is { Format: null }))
+        if (Options.Skip > 0 && !omitted.Exists(sequence => !sequence.HasFormat))
         {
             text.AppendLine("No IDs are skipped, because no omitted sequence without a format resumes.");
         }
@@ -132,9 +143,14 @@ public sealed class ResumePlan
             ? sequence.Errors
             : sequence.Errors.Append($"Further errors that are not listed: {sequence.UnlistedErrorCount:N0}");
 
+    private static string DescribeDeleted(PlannedSequence sequence) =>
+        sequence.Counters.FirstOrDefault(counter => counter.Ahead > 0) is { } raised
+            ? $"{sequence.Name}: was used again, up to {raised.Highest}"
+            : sequence.Name;
+
     private string DescribeOmitted(PlannedSequence sequence)
     {
-        var margin = sequence.Existing is { Format: null } ? $", skips {Options.Skip:N0}" : "";
+        var margin = sequence.HasFormat ? "" : $", skips {Options.Skip ?? 0:N0}";
         return $"{sequence.Name}: last number {sequence.LastNumber ?? "none"}{margin}";
     }
 

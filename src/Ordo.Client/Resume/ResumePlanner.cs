@@ -17,7 +17,10 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     private const int MaxSentLength = 201;
 
     private readonly Dictionary<string, PlannedSequence> _sequences = [];
-    private int _missingCount;
+    private readonly ILookup<string, ExportedSequence> _exported = options
+        .Voids.SelectMany(export => export.Sequences)
+        .ToLookup(sequence => sequence.Name);
+    private readonly HashSet<string> _acceptedNames = [.. options.AcceptIncomplete];
     private long _errorCount;
 
     public async Task<ResumePlan> PlanAsync(IAsyncEnumerable<UsedNumber> numbers)
@@ -38,6 +41,17 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
 
         var rowCount = await ReadAsync(numbers).ConfigureAwait(false);
+        if (options.All)
+        {
+            var inUse = _exported.Where(group =>
+                group.Any(item => item.LastNumbers?.Count > 0 || item.Voids?.Count > 0)
+            );
+            foreach (var name in inUse.Select(group => group.Key).Where(name => !_sequences.ContainsKey(name)))
+            {
+                AddMissing(name);
+            }
+        }
+
         var all = _sequences.Values.ToList();
         if (rowCount == 0 && all.Find(sequence => sequence is { IsSuspended: true, LastNumber: not null }) is { } used)
         {
@@ -47,9 +61,13 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             );
         }
 
-        RejectSimilarNames(all);
-        var named = all.Where(sequence => sequence is { IsOmitted: false, Errors.Count: 0 });
+        var withExports = all.Where(sequence => _exported.Contains(sequence.Name) && IsCovered(sequence));
+        await ResumeRun.ForEachAsync(withExports, CheckExportedAsync, stop).ConfigureAwait(false);
+
+        // Until a preview has shown that a name is deleted, it seems to be misspelled.
+        var named = all.Where(sequence => sequence is { IsOmitted: false, IsRejected: false, Errors.Count: 0 });
         await ResumeRun.ForEachAsync(named, CheckNamedAsync, stop).ConfigureAwait(false);
+        RejectSimilarNames(all);
         var cluster = await client.GetClusterAsync(stop).ConfigureAwait(false);
         var isSuspended = cluster.NewNamesSuspended || all.Exists(sequence => sequence.IsSuspended);
         if (options.All)
@@ -57,8 +75,14 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             await CheckOmittedAsync(all, isSuspended).ConfigureAwait(false);
         }
 
+        var registers = all.Where(sequence =>
+            sequence is { IsSuspended: true, Existing.LastNumber: not null, Errors.Count: 0 }
+        );
+        await ResumeRun.ForEachAsync(registers.Where(IsCovered), CheckCompletenessAsync, stop).ConfigureAwait(false);
         return new ResumePlan(client, options, all, rowCount, isSuspended, ResumeRun.DescribeMissingVoters(cluster));
     }
+
+    private bool IsCovered(PlannedSequence sequence) => options.All || !sequence.IsOmitted;
 
     private async Task<long> ReadAsync(IAsyncEnumerable<UsedNumber> numbers)
     {
@@ -85,29 +109,39 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         await CheckBufferAsync().ConfigureAwait(false);
         return rowCount;
 
-        Task CheckBufferAsync() => ResumeRun.ForEachAsync(buffer.GroupBy(row => row.Sequence), CheckRowsAsync, stop);
+        async Task CheckBufferAsync()
+        {
+            await ResumeRun
+                .ForEachAsync(buffer.GroupBy(row => row.Sequence), CheckRowsAsync, stop)
+                .ConfigureAwait(false);
+            if (_sequences.Values.Count(sequence => sequence.IsMissing) > MaxMissingSequences)
+            {
+                throw new OrdoRejectedException(
+                    OrdoErrorCode.SequenceNotFound,
+                    $"More than {MaxMissingSequences:N0} sequences do not exist. Check whether the columns are swapped."
+                );
+            }
+        }
     }
 
     private PlannedSequence AddMissing(string name)
     {
         ClientLimits.CheckName(name);
-        if (++_missingCount > MaxMissingSequences)
-        {
-            throw new OrdoRejectedException(
-                OrdoErrorCode.SequenceNotFound,
-                $"More than {MaxMissingSequences:N0} sequences do not exist. Check whether the columns are swapped."
-            );
-        }
-
-        return _sequences[name] = new PlannedSequence(name, existing: null, options.DefineMissing?.Invoke(name));
+        var settings = _exported[name].Select(item => item.Settings).FirstOrDefault(item => item is not null);
+        var definition = settings?.ToOptions() ?? options.DefineMissing?.Invoke(name);
+        return _sequences[name] = new PlannedSequence(name, existing: null, definition);
     }
 
     /// <summary>A database may treat several spellings as one name, so either can have the last number.</summary>
-    private static void RejectSimilarNames(List<PlannedSequence> all)
+    private void RejectSimilarNames(List<PlannedSequence> all)
     {
         foreach (var group in all.GroupBy(sequence => sequence.Name, StringComparer.OrdinalIgnoreCase))
         {
-            if (group.Count() > 1 && group.FirstOrDefault(sequence => sequence.Existing is null) is { } missing)
+            if (
+                group.Count() > 1
+                && group.FirstOrDefault(sequence => sequence.IsMissing && !_exported.Contains(sequence.Name))
+                    is { } missing
+            )
             {
                 var error =
                     $"The unknown name '{missing.Name}' differs from another only in case. Correct its rows. "
@@ -125,65 +159,121 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
             foreach (var counter in preview.Counters)
             {
-                sequence.KeepHighest(counter);
+                sequence.KeepHighest(sequence.UsedCounters, counter);
             }
 
             foreach (var rejected in preview.RejectedNumbers)
             {
                 var row = batch[rejected.Index];
                 sequence.CutOffRow ??= row.MayBeCutOff ? row : null;
-                AddError(sequence, row, rejected.Detail);
+                RejectNumber(sequence, row, rejected.Detail);
+            }
+        }
+    }
+
+    private async Task CheckExportedAsync(PlannedSequence sequence)
+    {
+        var exported = _exported[sequence.Name].ToList();
+
+        // A void can have unknown digits, so it stands in for the last numbers only in a file without them.
+        var numbers = exported.SelectMany(item => item.LastNumbers ?? item.Voids?.Select(entry => entry.Number) ?? []);
+        await CheckExportedNumbersAsync(sequence, numbers).ConfigureAwait(false);
+        var voids = exported.SelectMany(item => item.Voids ?? []).DistinctBy(entry => entry.Number).ToList();
+        if (voids.Count == 0 || sequence.IsDeleted || sequence.Errors.Count > 0)
+        {
+            return;
+        }
+
+        if (!sequence.HasFormat)
+        {
+            AddError(sequence, row: null, "The file of voids has voids for it, but it has no format.");
+        }
+        else if (sequence.IsMissing)
+        {
+            sequence.Voids.AddRange(voids);
+        }
+        else
+        {
+            await PlanVoidsAsync(sequence, voids).ConfigureAwait(false);
+        }
+    }
+
+    private async Task CheckExportedNumbersAsync(PlannedSequence sequence, IEnumerable<string> numbers)
+    {
+        var rows = numbers.Select(number => new UsedNumber(sequence.Name, number));
+        foreach (var batch in rows.Chunk(ResumeRun.MaxNumbersPerRequest).TakeWhile(_ => !sequence.IsRejected))
+        {
+            var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
+            foreach (var counter in preview.Counters)
+            {
+                sequence.KeepHighest(sequence.ExportedCounters, counter);
+            }
+
+            foreach (var rejected in preview.RejectedNumbers)
+            {
+                RejectNumber(sequence, row: null, $"In the file of voids: {rejected.Detail}");
+            }
+        }
+    }
+
+    private async Task PlanVoidsAsync(PlannedSequence sequence, List<ExportedVoid> voids)
+    {
+        // The backup has most of the voids, and one list is much cheaper than a lookup for each.
+        var register = client.GetSequence(sequence.Name);
+        var known = await register
+            .ListEntriesAsync(new RegisterFilter { Voided = true }, cancellationToken: stop)
+            .Select(entry => entry.Number)
+            .ToHashSetAsync(StringComparer.Ordinal, stop)
+            .ConfigureAwait(false);
+        foreach (var exported in voids.Where(entry => !known.Contains(entry.Number)))
+        {
+            var lookup = await VoidLookup
+                .RunAsync(register, exported, sequence.IsSuspended, stop)
+                .ConfigureAwait(false);
+            if (lookup.State == VoidState.Reissued)
+            {
+                sequence.Warnings.Add(VoidLookup.DescribeReissued(exported));
+            }
+            else if (lookup.State != VoidState.Done)
+            {
+                sequence.Voids.Add(exported);
+            }
+
+            if (lookup is { State: VoidState.Needed, Entry: { } entry })
+            {
+                sequence.EntriesToVoid.Add((entry.Period, entry.Series ?? "", entry.Id));
             }
         }
     }
 
     private async Task CheckNamedAsync(PlannedSequence sequence)
     {
-        if (sequence.Counters.Count == 0)
+        // All numbers of a register can be void, which the check for completeness finds out.
+        if (sequence.UsedCounters.Count == 0 && sequence.Existing?.LastNumber is null)
         {
             await PreviewAsync(sequence, new PreviewResumeRequest { Unused = true }).ConfigureAwait(false);
         }
 
-        if (!sequence.NeedsChange)
+        if (sequence is { Definition: not null, Errors.Count: 0 })
         {
-            return;
-        }
-
-        foreach (var counter in sequence.Counters.Values)
-        {
-            if (counter is { Ahead: < 0, HasLast: true })
-            {
-                sequence.Warnings.Add($"The export is behind at {counter.Highest}, because {counter.Last} was issued.");
-            }
-            else if (counter is { Ahead: <= 0, HasLast: false } && sequence.Definition is not null)
+            foreach (
+                var counter in sequence.UsedCounters.Values.Where(counter => counter is { Ahead: <= 0, HasLast: false })
+            )
             {
                 AddError(sequence, row: null, $"{counter.Highest} is below the start. Use the original settings.");
             }
-        }
-
-        if (sequence.Existing?.LastNumber is not null)
-        {
-            // The list of sequences lacks their periods.
-            var details = await client
-                .GetSequence(sequence.Name)
-                .GetAsync(cancellationToken: stop)
-                .ConfigureAwait(false);
-            var periods = details?.Register?.Periods ?? [];
-            sequence.Warnings.AddRange(
-                periods
-                    .Where(period => period is { Trimmed: false, LastNumber: not null })
-                    .Where(period => !sequence.Counters.ContainsKey((period.Name, period.Series ?? "")))
-                    .Select(period => $"The export lacks the period or series of {period.LastNumber}.")
-            );
         }
     }
 
     private async Task CheckOmittedAsync(List<PlannedSequence> all, bool isSuspended)
     {
         // A sequence that has issued numbers should have rows, so even a name that will be created is suspect.
-        var missingSamples = GetSamples(all.Where(sequence => sequence.Existing is null));
-        var failedSamples = GetSamples(all.Where(sequence => sequence is { Existing: null, Errors.Count: > 0 }));
-        var omitted = all.FindAll(sequence => sequence.IsOmitted && (sequence.IsSuspended || options.Skip > 0));
+        var missingSamples = GetSamples(all.Where(sequence => sequence.IsMissing));
+        var failedSamples = GetSamples(all.Where(sequence => sequence is { IsMissing: true, Errors.Count: > 0 }));
+        var omitted = all.FindAll(sequence =>
+            sequence is { IsOmitted: true, IsDeleted: false, IsRejected: false }
+            && (sequence.IsSuspended || sequence.IsMissing || options.Skip > 0)
+        );
         await ResumeRun
             .ForEachAsync(
                 omitted,
@@ -191,7 +281,12 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
                 stop
             )
             .ConfigureAwait(false);
-        if (isSuspended || all.Exists(sequence => sequence.WasRestored || sequence.IsRejected))
+        if (
+            isSuspended
+            || all.Exists(sequence =>
+                sequence is { IsDeleted: false } and ({ WasRestored: true } or { IsRejected: true })
+            )
+        )
         {
             return;
         }
@@ -219,8 +314,10 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
 
             // An ID within the skipped margin cannot repeat, whichever sequence it belongs to.
-            var isPlain = sequence.Existing is { Format: null };
-            if (preview.Counters.FirstOrDefault(counter => !isPlain || counter.Ahead > options.Skip) is { } match)
+            if (
+                preview.Counters.FirstOrDefault(counter => sequence.HasFormat || counter.Ahead > options.Skip) is
+                { } match
+            )
             {
                 var sample = batch.First(row => row.Number?.TrimStart('0') == match.Highest.TrimStart('0'));
                 sequence.Errors.Add(
@@ -230,10 +327,27 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
                 );
             }
         }
+    }
 
-        if (sequence is { NeedsChange: true, Existing.LastNumber: { } last })
+    private async Task CheckCompletenessAsync(PlannedSequence sequence)
+    {
+        var gap = await new CompletenessCheck(client, sequence, stop).FindGapAsync().ConfigureAwait(false);
+        if (gap is not null && !_acceptedNames.Contains(sequence.Name))
         {
-            sequence.Warnings.Add($"The export omits the sequence, although it has issued {last}.");
+            sequence.IsIncomplete = true;
+            sequence.Errors.Add($"{gap} It stays suspended. Export the numbers again from current data.");
+            return;
+        }
+
+        if (gap is not null)
+        {
+            sequence.Warnings.Add(gap);
+        }
+
+        // The rows say that no number is in use. The cluster accepts that only if none was issued.
+        if (!sequence.IsOmitted && !sequence.Counters.Any())
+        {
+            await CheckExportedNumbersAsync(sequence, [sequence.LastNumber!]).ConfigureAwait(false);
         }
     }
 
@@ -249,23 +363,50 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         request.Name = sequence.Name;
         request.Definition = sequence.Definition?.ToRequest(sequence.Name, fence: null);
         request.EarlierSeries.AddRange(sequence.NewSeries);
+        PreviewResumeResponse preview;
         try
         {
-            var preview = await client
+            preview = await client
                 .ReadInvoker.InvokeReadAsync(
                     static (member, request, call) => member.Sequences.PreviewResumeAsync(request, call),
                     request,
                     stop
                 )
                 .ConfigureAwait(false);
-            sequence.WasRestored = preview.Restored;
-            return preview;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.SequenceDeleted)
+        {
+            sequence.IsRejected = true;
+            sequence.IsDeleted = true;
+            return new PreviewResumeResponse();
         }
         catch (OrdoRejectedException rejection)
         {
             sequence.IsRejected = true;
             AddError(sequence, sequence.FirstRow, rejection.Message);
             return new PreviewResumeResponse();
+        }
+
+        if (preview.AwaitedExportIds.Except(ResumeRun.GetExportIds(options)).FirstOrDefault() is { } missing)
+        {
+            throw new OrdoRejectedException(OrdoErrorCode.SequenceSuspended, VoidExport.DescribeMissing(missing));
+        }
+
+        sequence.WasRestored = preview.Restored;
+        sequence.IsDeleted = preview.Deleted;
+        return preview;
+    }
+
+    /// <summary>A deleted name may have had a format before or after its plain IDs, so its rows fail nothing.</summary>
+    private void RejectNumber(PlannedSequence sequence, UsedNumber? row, string message)
+    {
+        if (sequence.IsDeleted)
+        {
+            sequence.HasForeignNumbers = true;
+        }
+        else
+        {
+            AddError(sequence, row, message);
         }
     }
 

@@ -16,6 +16,8 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
     private int _finishedCount;
     private int _resumedCount;
     private int _raisedCount;
+    private int _deletedCount;
+    private int _voidedCount;
 
     /// <summary>The first error of each sequence that failed in the plan or in this run.</summary>
     public ConcurrentDictionary<string, string> Errors { get; } =
@@ -29,9 +31,14 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
     /// <summary>How many sequences were raised although they were not suspended.</summary>
     public int RaisedCount => _raisedCount;
 
+    /// <summary>For how many deleted sequences the last ID was recorded.</summary>
+    public int DeletedCount => _deletedCount;
+
+    public int VoidedCount => _voidedCount;
+
     public bool HasResumedNewNames { get; private set; }
 
-    public bool HasChanged => ResumedCount > 0 || RaisedCount > 0 || HasResumedNewNames;
+    public bool HasChanged => ResumedCount + RaisedCount + DeletedCount + VoidedCount > 0 || HasResumedNewNames;
 
     public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> action, CancellationToken token) =>
         Parallel.ForEachAsync(
@@ -41,6 +48,9 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
         );
 
     public static OmittedSequence ToOmitted(long? skip) => skip is { } count ? new() { Skip = count } : new();
+
+    public static IEnumerable<string> GetExportIds(ResumeOptions options) =>
+        options.Voids.SelectMany(export => export.Ids);
 
     public static string? DescribeMissingVoters(ClusterInfo cluster)
     {
@@ -87,7 +97,11 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             var reply = await client
                 .WriteInvoker.InvokeAsync(
                     static (member, request, call) => member.Sequences.ResumeNewNamesAsync(request, call),
-                    new ResumeNewNamesRequest { AllSequencesCreated = true },
+                    new ResumeNewNamesRequest
+                    {
+                        AllSequencesCreated = true,
+                        ExportIds = { GetExportIds(plan.Options) },
+                    },
                     stop
                 )
                 .ConfigureAwait(false);
@@ -104,20 +118,25 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 await client.GetSequence(sequence.Name).CreateAsync(definition, stop).ConfigureAwait(false);
             }
 
-            foreach (var resume in CreateRequests(sequence))
+            // The suspension ends last, so that an interrupted run leaves no void that could be issued or replayed.
+            var (raises, last) = CreateRequests(sequence);
+            foreach (var raise in raises)
             {
-                await client
-                    .WriteInvoker.InvokeAsync(
-                        static (member, request, call) => member.Sequences.ResumeSequenceAsync(request, call),
-                        resume,
-                        stop
-                    )
-                    .ConfigureAwait(false);
+                await SendAsync(raise).ConfigureAwait(false);
             }
 
             var wasSuspended = sequence.Existing?.Suspended ?? plan.IsSuspended;
-            ref var count = ref wasSuspended ? ref _resumedCount : ref _raisedCount;
-            Interlocked.Increment(ref count);
+            foreach (var exported in sequence.Voids)
+            {
+                await VoidAsync(client.GetSequence(sequence.Name), exported, wasSuspended).ConfigureAwait(false);
+            }
+
+            if (last is not null)
+            {
+                await SendAsync(last).ConfigureAwait(false);
+            }
+
+            Count(sequence, wasSuspended);
         }
         catch (OrdoRejectedException rejection)
         {
@@ -132,23 +151,80 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
         }
     }
 
-    private IEnumerable<ResumeSequenceRequest> CreateRequests(PlannedSequence sequence)
+    private void Count(PlannedSequence sequence, bool wasSuspended)
     {
-        if (sequence.IsOmitted)
+        if (sequence.IsDeleted)
         {
-            yield return new() { Name = sequence.Name, Omitted = ToOmitted(plan.Options.Skip) };
+            Interlocked.Increment(ref _deletedCount);
         }
-        else if (sequence.Counters.Count == 0)
+        else if (wasSuspended)
         {
-            yield return new() { Name = sequence.Name, Unused = true };
+            Interlocked.Increment(ref _resumedCount);
+        }
+        else if (sequence.IsRaised || sequence.IsMissing)
+        {
+            Interlocked.Increment(ref _raisedCount);
+        }
+    }
+
+    /// <summary>Returns the requests that only raise counters, and the one that ends the suspension, if any.</summary>
+    private (List<ResumeSequenceRequest> Raises, ResumeSequenceRequest? Last) CreateRequests(PlannedSequence sequence)
+    {
+        var numbers = sequence.Counters.Select(counter => counter.Highest);
+        var raises = numbers.Chunk(MaxNumbersPerRequest).Select(batch => ToRequest(batch, hasMore: true)).ToList();
+        if (sequence is { IsDeleted: true, ConfirmsLastId: false })
+        {
+            return (raises, null);
         }
 
-        var numbers = sequence.Counters.Values.Select(counter => counter.Highest);
-        var batches = numbers.Chunk(MaxNumbersPerRequest).ToList();
-        foreach (var batch in batches)
+        if (sequence.IsOmitted)
         {
-            var used = new UsedNumbers { Numbers = { batch }, HasMore = batch != batches[^1] };
-            yield return new() { Name = sequence.Name, Used = used };
+            return (raises, new() { Name = sequence.Name, Omitted = ToOmitted(plan.Options.Skip) });
+        }
+
+        if (raises.Count == 0)
+        {
+            return (raises, new() { Name = sequence.Name, Unused = true });
+        }
+
+        // A number can be voided only once its counter has reached it.
+        var last = ToRequest(raises[^1].Used.Numbers, hasMore: false);
+        return (sequence.Voids.Count > 0 ? raises : raises[..^1], last);
+
+        ResumeSequenceRequest ToRequest(IEnumerable<string> batch, bool hasMore) =>
+            new()
+            {
+                Name = sequence.Name,
+                Used = new UsedNumbers { Numbers = { batch }, HasMore = hasMore },
+            };
+    }
+
+    private async Task SendAsync(ResumeSequenceRequest resume)
+    {
+        resume.ExportIds.AddRange(GetExportIds(plan.Options));
+        await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.ResumeSequenceAsync(request, call),
+                resume,
+                stop
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Looks the number up again, because a sequence that is not suspended may have issued it by now.
+    /// </summary>
+    private async Task VoidAsync(ISequence sequence, ExportedVoid exported, bool isSuspended)
+    {
+        var lookup = await VoidLookup.RunAsync(sequence, exported, isSuspended, stop).ConfigureAwait(false);
+        if (lookup.State == VoidState.Needed)
+        {
+            await sequence.VoidNumberAsync(exported.Number, exported.Reason, stop).ConfigureAwait(false);
+            Interlocked.Increment(ref _voidedCount);
+        }
+        else if (lookup.State != VoidState.Done)
+        {
+            report($"{sequence.Name}: {VoidLookup.DescribeReissued(exported)}");
         }
     }
 }

@@ -63,19 +63,6 @@ public static class MemberRecovery
         return new RecoveredMember(configuration, state, log.Entries.Length - committed.Length);
     }
 
-    /// <summary>Returns the index of the last committed command in a directory, or else that of its snapshot.</summary>
-    /// <remarks>Unlike <see cref="Read"/>, this method neither loads the state nor copies the history.</remarks>
-    /// <exception cref="MemberInvariantException">The directory holds no member, or its log is missing.</exception>
-    public static (Guid ClusterId, LogIndex Index) FindLastChange(IDisk disk, string path)
-    {
-        var identity = LoadIdentity(disk, path);
-        var clusterId = identity.Configuration!.ClusterId;
-        var (_, log) = MemberStorage.ReadLog(disk, new StorageIdentity(clusterId, identity.Member));
-        var committed = GetCommittedEntries(log, identity, state: null);
-        var commands = committed.ToArray().Where(entry => entry.Kind == EntryKind.Command);
-        return (clusterId, commands.Select(entry => entry.Index).LastOrDefault(log.SnapshotIndex));
-    }
-
     private static DirectoryIdentity LoadIdentity(IDisk disk, string path)
     {
         if (MemberDirectory.LoadVerifiedIdentity(disk, path) is not { HasEverStarted: true } identity)
@@ -106,7 +93,7 @@ public static class MemberRecovery
     private static ReadOnlyMemory<RaftEntry> GetCommittedEntries(
         RaftRecoveredState log,
         DirectoryIdentity identity,
-        OrdoState? state
+        OrdoState state
     )
     {
         var membership = LogReplay.FindLastMembership(log, state, identity.Configuration!);

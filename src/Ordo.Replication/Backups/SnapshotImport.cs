@@ -26,7 +26,10 @@ public sealed class SnapshotImport(IDisk disk, HistoryStoreFactory openStore) : 
         var totalBytes = files.Sum(file => file.SizeBytes);
         if (totalBytes > disk.FreeBytes)
         {
-            throw new IOException($"The data needs {totalBytes:N0} bytes, but '{disk}' has {disk.FreeBytes:N0} free.");
+            throw new IOException(
+                $"The data needs {totalBytes:N0} bytes, but '{disk}' has {disk.FreeBytes:N0} free.",
+                new DiskFullException($"{disk}")
+            );
         }
 
         var copiedBytes = 0L;

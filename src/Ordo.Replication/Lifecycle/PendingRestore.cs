@@ -20,7 +20,7 @@ public sealed class PendingRestore : IDisposable
     /// Exists until a member first opens the restored directory. <c>ordo-retire</c> uses it to distinguish an abandoned
     /// restore from the data of a cluster that has run.
     /// </summary>
-    internal const string UnstartedFileName = "unstarted";
+    public const string UnstartedFileName = "unstarted";
 
     private readonly IDisk _disk;
     private readonly StorageLock _directoryLock;
@@ -76,6 +76,23 @@ public sealed class PendingRestore : IDisposable
         {
             storageLock.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>
+    /// Lends the directory to the reading of another state, and then deletes its files. Call this method before
+    /// <see cref="Import"/> receives a file.
+    /// </summary>
+    public T ReadTemporarily<T>(Func<SnapshotImport, T> read)
+    {
+        try
+        {
+            using var import = new SnapshotImport(_disk, _environment.OpenHistoryStore);
+            return read(import);
+        }
+        finally
+        {
+            DeleteSnapshotFiles(_disk);
         }
     }
 

@@ -24,20 +24,6 @@ public sealed class MemberRecoveryTests
     }
 
     [Fact]
-    public void Uncommitted_entries_do_not_make_a_directory_newer()
-    {
-        var cluster = StartAndIssueOneId();
-        var leader = cluster.LeaderId;
-        var committed = cluster[leader].AppliedIndex;
-        cluster.IsolatedMemberIds.Add(leader);
-
-        cluster.SubmitCommand(leader, NextId);
-        cluster.RunFor(milliseconds: 1000);
-
-        Assert.Equal(committed, MemberRecovery.FindLastChange(CopyDirectory(cluster, leader), "data").Index);
-    }
-
-    [Fact]
     public void A_standby_drops_entries_that_the_voters_have_not_committed()
     {
         var cluster = StartAndIssueOneId(voterCount: 2);

@@ -146,7 +146,7 @@ public sealed class SuspensionTests
         Assert.Equal([new UsedCounter("", "", "25", 25, Last: null, Ahead: 5)], plain.Counters);
         Assert.Equal("2026-11", Assert.Single(formatted.Counters).Period);
         Assert.All<Command>([new CreateSequenceCommand("ids"), CreateMonthly("ids")], creation =>
-            Assert.Equal(CommandStatus.SequenceDeleted, Preview(Resume.Unused("ids"), creation).Rejection?.Status)
+            Assert.True(Preview(Resume.Unused("ids"), creation).IsDeleted)
         );
     }
 
@@ -219,13 +219,12 @@ public sealed class SuspensionTests
     }
 
     [Fact]
-    public void Sequence_that_is_deleted_in_the_backup_must_be_purged_because_it_may_have_continued()
+    public void Sequence_that_is_deleted_in_the_backup_is_suspended_after_a_purge_because_it_may_have_continued()
     {
         _driver.Require(new DeleteSequenceCommand("ids"));
         _driver.BackUpAndRestore();
 
-        _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceDeleted);
-        _driver.Require(new CreateSequenceCommand("ids", StartId: 11), CommandStatus.SequenceDeleted);
+        _driver.Require(new CreateSequenceCommand("ids", StartId: 11), CommandStatus.DeletedSequenceMustBeNamed);
         _driver.Require(new DeleteSequenceCommand("ids", Purge: true));
         _driver.Require(new CreateSequenceCommand("ids"));
         Assert.Equal(Suspended, Next("ids"));
@@ -311,10 +310,10 @@ public sealed class SuspensionTests
         Assert.Equal(Suspended, Next("new"));
         Assert.Equal(Changed, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(Unchanged, _driver.Require(new ResumeNewNamesCommand()));
-        Assert.Equal(["1", nameof(CommandStatus.SequenceDeleted)], [Next("new"), Next("ids")]);
+        Assert.Equal(["1", nameof(CommandStatus.DeletedSequenceMustBeNamed)], [Next("new"), Next("ids")]);
 
         // The IDs that were issued after the backup are unknown, so no start is known to be safe.
-        _driver.Require(new CreateSequenceCommand("ids", StartId: 1_000_000), CommandStatus.SequenceDeleted);
+        _driver.Require(new CreateSequenceCommand("ids", StartId: 1_000_000), CommandStatus.DeletedSequenceMustBeNamed);
     }
 
     private static CreateRegisterCommand CreateMonthly(string name) =>

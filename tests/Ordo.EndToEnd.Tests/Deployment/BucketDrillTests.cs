@@ -37,7 +37,14 @@ public sealed class BucketDrillTests : IAsyncLifetime
         await RunAsync(You, "./ordo seq create orders; ./ordo next orders --key first");
         await AssertOnlyCompleteUploadIsConfirmedAsync();
         await AssertBucketHasNoPlaintextAsync();
-        await RunAsync(You, "./ordo next orders --count 11; echo orders,12 > used.csv");
+
+        // These steps issue more orders, and fill the application's database.
+        await Runbook.RunAsync(
+            Testbed,
+            Runbook
+                .Read("restore")
+                .Where(step => step.IsHidden && step.Command.Contains("shop.db", StringComparison.Ordinal))
+        );
         await DestroySiteAsync();
 
         await Runbook.RunAsync(Testbed, installation[..Runbook.Find(installation, "cluster init")]);

@@ -30,11 +30,17 @@ internal static partial class Runbook
         foreach (var step in steps)
         {
             // The hosts have no SSH server, so cp replaces scp.
-            var result = step.Command.Split(' ') is ["scp", .. var sources, [.., var target, ':']]
+            var result = step.Command.Split(' ') is ["scp", .. var paths]
                 ? await TestChildProcess.RunAsync(
                     testbed.GetHomeDirectory(step.Host),
                     "cp",
-                    [.. sources, testbed.GetHomeDirectory(target - '0')]
+                    [
+                        .. paths.Select(path =>
+                            path.Split(':') is [[.., var host], var name]
+                                ? Path.Combine(testbed.GetHomeDirectory(host - '0'), name)
+                                : path
+                        ),
+                    ]
                 )
                 : await testbed.RunShellOnHostAsync(step.Host, Confirm(step.Command));
             var hasExpectedOutput = step.Output.Length == 0 || string.Join('\n', result.OutputLines) == step.Output;
@@ -49,7 +55,10 @@ internal static partial class Runbook
         [
             .. from Match match in StepRegex().Matches(text)
             from host in ParsePrompt(match.Groups["prompt"].Value)
-            select new Step(host, match.Groups["command"].Value, match.Groups["output"].Value.TrimEnd('\n')),
+            select new Step(host, match.Groups["command"].Value, match.Groups["output"].Value.TrimEnd('\n'))
+            {
+                IsHidden = match.Value.StartsWith('<'),
+            },
         ];
 
     /// <summary>Answers the question that an operator would answer at a terminal.</summary>
@@ -81,5 +90,9 @@ internal static partial class Runbook
     private static partial Regex EtcdSectionRegex();
 
     /// <param name="Output">The expected output, or empty for any.</param>
-    internal sealed record Step(int Host, string Command, string Output = "");
+    internal sealed record Step(int Host, string Command, string Output = "")
+    {
+        /// <summary>Whether the step is in a comment, and only prepares or checks the test.</summary>
+        public bool IsHidden { get; init; }
+    }
 }

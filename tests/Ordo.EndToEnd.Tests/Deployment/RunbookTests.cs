@@ -42,7 +42,9 @@ public sealed class RunbookTests
             "replace-a-machine",
             "disk-full",
             "back-up",
+            "choose-a-recovery",
             "restore",
+            "roll-back",
             "upgrade",
             "add-a-machine",
             "admin-token",
@@ -112,11 +114,11 @@ public sealed class RunbookTests
             backend == "etcd" ? WithEtcdSection(steps, "restore", "ordo-prod-2/", readId) : steps
         );
 
-        // The restored cluster has the user 'backup' already. The number that was voided after the backup is 00002.
+        // The restored cluster has the user 'backup' already.
         await Runbook.RunAsync(testbed, setUpBackups);
         await Runbook.RunAsync(
             testbed,
-            new Runbook.Step(Runbook.OperatorHost, "./ordo next shop.invoices --date 2026-12-31", "INV-2026-00003")
+            new Runbook.Step(Runbook.OperatorHost, "./ordo next shop.invoices --date 2026-12-31", "INV-2026-00002")
         );
 
         // The hosts have no DNS server, so the lookup fails with a temporary error.
@@ -128,14 +130,18 @@ public sealed class RunbookTests
     }
 
     [Fact]
-    public void Restore_of_three_machines_needs_at_most_eight_commands()
+    public void Restore_of_three_machines_needs_at_most_nine_commands_on_one_screen()
     {
-        var steps = Runbook.Read("restore");
+        var steps = Runbook.Read("restore").FindAll(step => !step.IsHidden);
         var first = steps.FindIndex(IsRetire);
         var last = steps.FindIndex(step => step.Command.Contains("seq resume", StringComparison.Ordinal));
         var commands = steps[first..(last + 1)];
 
-        Assert.InRange(commands.Count, 1, 8);
+        var visibleLines = File.ReadLines(Repository.GetFullPath("docs/guides/runbooks/restore.md"))
+            .Where(line => !line.StartsWith("<!--", StringComparison.Ordinal));
+        Assert.Contains(visibleLines.Take(35), line => line.Contains("seq resume", StringComparison.Ordinal));
+        Assert.Equal(0, first);
+        Assert.InRange(commands.Count, 1, 9);
         Assert.Equal(3, commands.TakeWhile(IsRetire).Count());
         Assert.All(commands, step => Assert.DoesNotMatch("[&;|(]", step.Command));
     }
@@ -151,7 +157,7 @@ public sealed class RunbookTests
         Runbook.Step? readId = null
     )
     {
-        var section = Runbook.ReadEtcdSection(runbook);
+        var section = Runbook.ReadEtcdSection(runbook == "roll-back" ? "restore" : runbook);
         if (section is not [var terminate, ..])
         {
             return steps;
@@ -181,7 +187,8 @@ public sealed class RunbookTests
     {
         const string Retire = "ordo-retire --yes > output";
         const string Restore =
-            "ordo restore $(ls /var/lib/ordo-backups/*.manifest | tail -n 1) --config /etc/ordo/ordo.json";
+            "ordo restore $(ls /var/lib/ordo-backups/*.manifest | tail -n 1) --config /etc/ordo/ordo.json "
+            + "--export-newer retire.json --accept-key-conflicts";
         const string IsProduction = "cmp production /var/lib/ordo/retired/member";
         await Runbook.RunAsync(
             testbed,
@@ -222,7 +229,7 @@ public sealed class RunbookTests
     {
         const string Restore =
             "ordo restore $(ls /var/lib/ordo-backups/*.manifest | tail -n 1) "
-            + "--config /etc/ordo/ordo.json --data target";
+            + "--config /etc/ordo/ordo.json --data target --export-newer target.json --accept-key-conflicts";
         await Runbook.RunAsync(
             testbed,
             new Runbook.Step(1, "systemctl stop ordo-backup.timer ordo-backup.service"),

@@ -111,6 +111,8 @@ public sealed class MixedVersionsTests
             await using var client = new OrdoClient(options);
             await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"), isRaised);
             await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}", isRaised);
+            await ResumeDeletedAsync(client, $"{prefix}.deleted.{member.MemberId}", isRaised);
+            await VoidInsideRangeAsync(client.GetSequence($"{prefix}.ranges.{member.MemberId}"));
             await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
             await SwitchDeadLetterTopicAsync(client.GetTopic($"{prefix}.jobs.{member.MemberId}"), isRaised);
         }
@@ -147,6 +149,30 @@ public sealed class MixedVersionsTests
         }
 
         Assert.Equal(OrdoErrorCode.KeyReused, (await Assert.ThrowsAsync<OrdoRejectedException>(request)).ErrorCode);
+    }
+
+    private static async Task ResumeDeletedAsync(OrdoClient client, string name, bool isRaised)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await client.GetSequence(name).NextAsync(token);
+        await client.GetSequence(name).DeleteAsync(cancellationToken: token);
+        UsedNumber[] used = [new(name, "5")];
+        var plan = await client.Admin.PlanResumeAsync(used.ToAsyncEnumerable(), new ResumeOptions(), token);
+        var error = await Record.ExceptionAsync(() => plan.ApplyAsync(cancellationToken: token));
+
+        // A member of the previous version rejects the preview, so that the plan has nothing to apply.
+        Assert.True(error is null || (!isRaised && error is OrdoRejectedException), $"{error}");
+    }
+
+    private static async Task VoidInsideRangeAsync(ISequence invoices)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await invoices.CreateAsync(
+            new SequenceOptions { Format = "{yyyy}/{MM}/{id}", Period = NumberPeriod.Year },
+            token
+        );
+        await invoices.AdvanceAsync("2026/11/5", cancellationToken: token);
+        Assert.Equal(2, (await invoices.VoidNumberAsync("2026/10/2", "unused", token)).Id);
     }
 
     private static async Task ReplayFromOffsetAsync(ITopic orders)

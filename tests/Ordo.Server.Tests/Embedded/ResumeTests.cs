@@ -1,8 +1,5 @@
 using Ordo.Client;
-using Ordo.Primitives;
-using Ordo.Replication;
-using Ordo.Server.Runtime;
-using Ordo.Storage;
+using static Ordo.Server.Tests.Embedded.RestoredMember;
 
 namespace Ordo.Server.Tests.Embedded;
 
@@ -107,24 +104,8 @@ public sealed class ResumeTests : IAsyncDisposable
         Assert.Equal(blocked, plan.Errors.SingleOrDefault()?.Split(':')[0]);
     }
 
-    [Theory]
-    [InlineData("invoices,A/4", "is behind")]
-    [InlineData("invoices,B/4", "lacks the period or series of A/5")]
-    [InlineData("other,8", "omits the sequence")]
-    public async Task Signs_of_an_incomplete_export_are_reported(string row, string warning)
-    {
-        var client = await StartRestoredMemberAsync();
-        await client.GetSequence("invoices").CreateAsync(new() { Format = "{series}/{id}" }, Token);
-        await client.GetSequence("invoices").AdvanceAsync("A/5", cancellationToken: Token);
-
-        var plan = await PlanAsync(client, All with { DefineMissing = _ => new() }, row);
-
-        Assert.Contains(warning, Assert.Single(plan.Warnings), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => PlanAsync(client, All));
-    }
-
     [Fact]
-    public async Task Without_a_restore_numbers_create_and_raise_but_a_margin_and_a_deleted_name_fail()
+    public async Task Without_a_restore_numbers_create_and_raise_but_a_margin_fails()
     {
         var client = EmbeddedHostHarness.GetOrdoClient(await _hosts.StartHostAsync());
         var options = All with { DefineMissing = _ => new() };
@@ -136,7 +117,11 @@ public sealed class ResumeTests : IAsyncDisposable
 
         Assert.Single((await PlanAsync(client, options with { Skip = 1 }, "a,5")).Errors);
         await client.GetSequence("b").DeleteAsync(cancellationToken: Token);
-        Assert.Single((await PlanAsync(client, options, "b,9")).Errors);
+        await ResumeAsync(client, options, "b,9");
+        var deleted = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            client.GetSequence("b").NextAsync(Token).AsTask()
+        );
+        Assert.Contains("start 10", deleted.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -152,47 +137,6 @@ public sealed class ResumeTests : IAsyncDisposable
         Assert.Equal(1, await client.GetSequence("new").NextAsync(Token));
     }
 
-    /// <summary>Plans rows of <c>sequence,number</c>. A name alone states that the sequence has no numbers.</summary>
-    private static Task<ResumePlan> PlanAsync(IOrdoClient client, ResumeOptions options, params string[] rows)
-    {
-        var numbers = rows.Select(row => row.Split(','))
-            .Select((fields, index) => new UsedNumber(fields[0], fields.ElementAtOrDefault(1)) { Line = index + 1 });
-        return client.Admin.PlanResumeAsync(numbers.ToAsyncEnumerable(), options, Token);
-    }
-
-    private static async Task ResumeAsync(IOrdoClient client, ResumeOptions options, params string[] rows) =>
-        await (await PlanAsync(client, options, rows)).ApplyAsync(cancellationToken: Token);
-
-    private static async Task AssertSuspendedAsync(Task call) =>
-        Assert.Equal(
-            OrdoErrorCode.SequenceSuspended,
-            (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode
-        );
-
-    private async Task<IOrdoClient> StartRestoredMemberAsync(bool isSuspendedInBackup = false)
-    {
-        var directory = Path.Combine(_hosts.GetContentRoot(), "restored");
-        using (var restore = DataDirectories.BeginRestore(PosixDisk.CreateDirectory(directory), directory))
-        {
-            var state = new StateMachine.OrdoState();
-            var member = new MemberId(1);
-            if (isSuspendedInBackup)
-            {
-                ClusterRestore.PrepareNewCluster(state, member, [], isSecure: false, DateTimeOffset.UnixEpoch);
-            }
-
-            var configuration = ClusterRestore.PrepareNewCluster(
-                state,
-                member,
-                [],
-                isSecure: false,
-                DateTimeOffset.UnixEpoch
-            );
-            restore.WriteMemberFiles(member, configuration, state);
-            restore.Complete();
-        }
-
-        var host = await _hosts.StartHostAsync(configure: options => options.DataDirectory = directory);
-        return EmbeddedHostHarness.GetOrdoClient(host);
-    }
+    private Task<IOrdoClient> StartRestoredMemberAsync(bool isSuspendedInBackup = false) =>
+        StartAsync(_hosts, backup: [], restoreCount: isSuspendedInBackup ? 2 : 1);
 }

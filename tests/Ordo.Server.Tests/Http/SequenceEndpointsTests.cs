@@ -100,8 +100,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-deleted"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was deleted. To continue it, create it with the start 6 and its original step. "
-                + "To start over, which can repeat its numbers, run 'ordo seq delete gone --purge' first.",
+            "The sequence 'gone' was deleted. To continue it, create it with the start 6 and its original step.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?mustExist=true")).ErrorCode);

@@ -111,7 +111,10 @@ internal sealed class Resume(ActionContext context)
             ["ORDO_TOKEN"] = cluster.Admin.Token,
             ["ORDO_CA"] = cluster.Certificates.ClientCaPath,
         };
-        string[] arguments = ["seq", "resume", "--used", UsedPath, "--yes", .. options];
+
+        // A lost response can leave the last invoice of a day without a document.
+        var acceptIncomplete = $"--accept-incomplete={Counter.Invoices.SequenceName}";
+        string[] arguments = ["seq", "resume", "--used", UsedPath, acceptIncomplete, "--yes", .. options];
         return TestChildProcess.Start(".", cluster.Executable, arguments, environment);
     }
 }

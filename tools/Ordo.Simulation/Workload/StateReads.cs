@@ -30,6 +30,12 @@ internal static class StateReads
         new("ISequencesView.EnumerateDeletedNames", (state, _) =>
             JoinWithCommas(state.Sequences.EnumerateDeletedNames().Take(MaxListedNames))
         ),
+        new("ISequencesView.FindLastIdOfDeleted", (state, random) =>
+            $"{state.Sequences.FindLastIdOfDeleted(PickSequenceName(state, random))}"
+        ),
+        new("IRegistersView.EnumerateCounters", (state, random) =>
+            JoinWithCommas(state.Registers.EnumerateCounters(PickSequenceName(state, random)).Take(MaxListedNames))
+        ),
         new("Suspension", (state, _) => $"{state.Sequences.SuspendedCount} {state.Sequences.BackupTimeMs}"),
         new("ISequencesView.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"

@@ -29,6 +29,7 @@ internal static class AuditSummary
             "sequence.delete" => "Deleted the sequence.",
             "sequence.purge" => "Purged the sequence. That erased its register, and allows its numbers to repeat.",
             "sequence.advance" => $"Skipped the numbers {Get("from")} to {Get("through")}.",
+            "sequence.resume" when Get("deleted") == "true" => "Recorded the last ID of the deleted sequence.",
             "sequence.resume" when Get("suspended") == "true" => "Resumed the sequence after a restore.",
             "sequence.resume" when Get("suspended") is null => "Resumed the sequence, or raised its counters.",
             "sequence.resume" => "Raised the counters past numbers in use, although the sequence was not suspended.",

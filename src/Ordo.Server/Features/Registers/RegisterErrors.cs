@@ -54,7 +54,11 @@ internal static class RegisterErrors
                 OrdoErrorCode.NotEmpty,
                 $"The register of '{name}' has entries. Close their periods, and delete the entries with "
                     + ShellCommand.Mention($"ordo seq trim {name} --through PERIOD")
-                    + ". A purge needs only that the periods are closed."
+                    + (
+                        command is DeleteSequenceCommand { Purge: true }
+                            ? ". A purge needs only that the periods are closed."
+                            : "."
+                    )
             ),
             CommandStatus.RegisterChanged => new(
                 OrdoErrorCode.RegisterChanged,

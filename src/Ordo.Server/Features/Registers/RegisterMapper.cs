@@ -80,11 +80,12 @@ internal static class RegisterMapper
             VoidedBySubject = number.VoidedBySubject,
         }.WithoutEmptyFields();
 
-    public static VoidNumberResponse ToVoided(string name, VoidedNumber number) =>
+    /// <remarks>At feature level 1, the result can have a guessed date, so the request's text comes first.</remarks>
+    public static VoidNumberResponse ToVoided(VoidNumberRequest request, VoidedNumber number) =>
         new()
         {
-            Name = name,
-            Number = number.Template.Format(number.Id),
+            Name = request.Name,
+            Number = request.HasNumber ? request.Number : number.Template.Format(number.Id),
             Id = number.Id,
         };
 

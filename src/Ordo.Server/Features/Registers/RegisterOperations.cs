@@ -36,7 +36,7 @@ internal static class RegisterOperations
             request.Reason,
             request.HasId ? request.Id : null
         ),
-        ToReply = (request, result) => RegisterMapper.ToVoided(request.Name, result.GetPayload<VoidedNumber>()),
+        ToReply = (request, result) => RegisterMapper.ToVoided(request, result.GetPayload<VoidedNumber>()),
         LogsFailure = true,
     };
 
@@ -107,7 +107,12 @@ internal static class RegisterOperations
     {
         var (status, counters) = state.Registers.DescribePeriod(request.Name, request.Period);
         return status == CommandStatus.Ok
-            ? new GetPeriodResponse { Counters = { counters.Select(RegisterMapper.ToPeriod) } }
+            ? new GetPeriodResponse
+            {
+                Counters = { counters.Select(RegisterMapper.ToPeriod) },
+                Position = state.Position,
+                AuditOffset = state.Topics.Find(AuditRules.TopicName)?.LastOffset ?? 0,
+            }
             : RegisterErrors.FromRead(status, request.Name, number: "");
     }
 
@@ -169,7 +174,8 @@ internal static class RegisterOperations
     )
     {
         var query = RegisterMapper.ToQuery(request);
-        var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, state.Position, EntriesPerRead);
+        var position = request.HasPosition ? Math.Min(request.Position, state.Position) : state.Position;
+        var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, position, EntriesPerRead);
         var number = request.HasNumber ? request.Number : request.After;
         return page is null ? RegisterErrors.FromRead(status, request.Name, number) : page;
     }

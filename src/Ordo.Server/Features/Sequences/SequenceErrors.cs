@@ -22,6 +22,11 @@ internal static class SequenceErrors
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceDeleted => SequenceDeleted(name, result.GetPayload<DeletedSequence>().NextId),
+            CommandStatus.DeletedSequenceMustBeNamed => new(
+                OrdoErrorCode.SequenceDeleted,
+                $"The sequence '{name}' was deleted, and a restore may have lost its last IDs. Use another name. To "
+                    + "continue it instead, first give its highest ID in use to 'ordo seq resume --used FILE'."
+            ),
             CommandStatus.KeysArePermanent => new(
                 OrdoErrorCode.Rejected,
                 $"The keys of '{name}' cannot expire, because a retry would give a document a second number. To "
@@ -77,6 +82,13 @@ internal static class SequenceErrors
             $"The sequence '{name}' holds no key '{key}'. This idempotency key has expired or was never used."
         );
 
+    public static OperationError ExportMissing(string id) =>
+        new(
+            OrdoErrorCode.SequenceSuspended,
+            $"The restore exported newer numbers to a file with the ID {id}, and nothing can resume without it. Pass "
+                + "the file that 'ordo restore --export-newer' wrote to 'ordo seq resume --voids'."
+        );
+
     public static bool RaisesCounter(Command? command) => command is AdvanceSequenceCommand or ResumeSequenceCommand;
 
     private static string DescribeExhaustion(Command? command, string name) =>
@@ -95,11 +107,7 @@ internal static class SequenceErrors
         var continuation = nextId is null
             ? "Use another name."
             : $"To continue it, create it with the start {nextId} and its original step.";
-        return new(
-            OrdoErrorCode.SequenceDeleted,
-            $"The sequence '{name}' was deleted. {continuation} To start over, which can repeat its numbers, run "
-                + $"{ShellCommand.Mention($"ordo seq delete {name} --purge")} first."
-        );
+        return new(OrdoErrorCode.SequenceDeleted, $"The sequence '{name}' was deleted. {continuation}");
     }
 
     private static OperationError Suspended(SuspendedSequence suspended, string name)

@@ -77,7 +77,11 @@ internal static class SequenceMapper
             SkippedCount = advanced.SkippedCount,
         };
 
-    public static PreviewResumeResponse ToPreview(ResumePreview preview, ResumeSequenceCommand command)
+    public static PreviewResumeResponse ToPreview(
+        ResumePreview preview,
+        ResumeSequenceCommand command,
+        IReadOnlyList<string> awaitedExports
+    )
     {
         var counters = preview.Counters.Select(counter =>
             new ResumeCounter
@@ -100,6 +104,8 @@ internal static class SequenceMapper
             Counters = { counters },
             RejectedNumbers = { rejected },
             Restored = preview.WasRestored,
+            Deleted = preview.IsDeleted,
+            AwaitedExportIds = { awaitedExports },
         };
     }
 

@@ -114,6 +114,7 @@ internal static class SequenceOperations
     public static readonly CommandOperation<ResumeSequenceRequest, ResumeResponse> Resume = new()
     {
         Validate = request => request is { Used: null, Unused: false, Omitted: null } ? MissingEvidence : null,
+        CheckState = (request, state) => request.Used?.HasMore == true ? null : CheckExports(request.ExportIds, state),
         ToCommand = request => ToResumeCommand(request.Name, request.Used, request.Omitted),
         ToReply = (_, result) => ToResumeResponse(result),
     };
@@ -134,6 +135,7 @@ internal static class SequenceOperations
                 ? null
                 : "The request does not state that all sequences are created. Create every sequence that has numbers "
                     + "in use, and then set allSequencesCreated to true.",
+        CheckState = (request, state) => CheckExports(request.ExportIds, state),
         ToCommand = _ => new ResumeNewNamesCommand(),
         ToReply = (_, result) => ToResumeResponse(result),
     };
@@ -279,6 +281,12 @@ internal static class SequenceOperations
             _ => new(name, new ResumeEvidence.NoNumbers()),
         };
 
+    /// <remarks>Only a restore adds awaited exports, so none can appear between this check and the command.</remarks>
+    private static OperationError? CheckExports(IEnumerable<string> exportIds, IStateView state) =>
+        state.Sequences.AwaitedExports.Except(exportIds).FirstOrDefault() is { } missing
+            ? SequenceErrors.ExportMissing(missing)
+            : null;
+
     private static string? ValidateResumePreview(PreviewResumeRequest request) =>
         request switch
         {
@@ -309,7 +317,7 @@ internal static class SequenceOperations
         var preview = state.Registers.PreviewResume(command, creation, request.EarlierSeries);
         return preview.Rejection is { } rejection
             ? CommandErrors.FromResult(rejection, command)
-            : SequenceMapper.ToPreview(preview, command);
+            : SequenceMapper.ToPreview(preview, command, state.Sequences.AwaitedExports);
     }
 
     private static ResumeResponse ToResumeResponse(CommandResult result) =>

@@ -54,6 +54,25 @@ public sealed class FormatSchedule
         return null;
     }
 
+    /// <summary>Parses a number in which a register shows the unknown date, such as INV/2026/??/0002.</summary>
+    /// <returns>Null for any other text. The date is any one of the number's period.</returns>
+    public ParsedNumber? ParseNumberWithoutDate(ReadOnlySpan<char> text)
+    {
+        foreach (var (_, format) in _entries)
+        {
+            if (
+                text.Contains(NumberFormat.UnknownDigit)
+                && format.ParseNumberWithoutDate(text) is { } number
+                && GetFormat(_rule.GetPeriodStartDate(number.Date)) == format
+            )
+            {
+                return number;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Sets the format of one period and of all later periods.</summary>
     internal void SetFormatFrom(DateOnly periodStart, string pattern)
     {

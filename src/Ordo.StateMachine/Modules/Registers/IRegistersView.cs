@@ -17,6 +17,9 @@ public interface IRegistersView
     /// <summary>Describes the counters of one period, ordered by series. An unused period may have none.</summary>
     (CommandStatus Status, IReadOnlyList<PeriodDescription> Counters) DescribePeriod(string name, string period);
 
+    /// <summary>Lazily describes all counters of a register in order, without their first numbers.</summary>
+    IEnumerable<PeriodDescription> EnumerateCounters(string name);
+
     /// <summary>Returns the newest format and the last number of a sequence, or null if it has no register.</summary>
     (string Format, string? LastNumber)? Summarize(string name);
 
@@ -37,8 +40,8 @@ public interface IRegistersView
     /// </summary>
     /// <param name="cursor">The cursor of the previous page, or the default for the first page.</param>
     /// <param name="position">
-    /// The current <see cref="IStateView.Position"/>. The first page stores it in the cursor, so that later pages
-    /// ignore newer changes.
+    /// The current <see cref="IStateView.Position"/>, or an earlier one. The first page stores it in the cursor, and
+    /// all pages ignore newer changes.
     /// </param>
     /// <param name="limit">
     /// The maximum count of numbers to examine, including those that the filters exclude. A page also has a limit

@@ -12,14 +12,16 @@ public readonly record struct ParsedNumber(DateOnly Date, string Series, long Id
 public sealed partial class NumberFormat
 {
     /// <summary>Parses a number. Returns null unless this format can print exactly this text.</summary>
-    public ParsedNumber? ParseNumber(ReadOnlySpan<char> text)
+    public ParsedNumber? ParseNumber(ReadOnlySpan<char> text) => ParseNumber(text, allowsUnknownDigits: false);
+
+    private ParsedNumber? ParseNumber(ReadOnlySpan<char> text, bool allowsUnknownDigits)
     {
         // Try each possible length of the ID. At most one of them fits the text.
         for (var idDigits = _minIdDigits; idDigits <= MaxIdDigits; idDigits++)
         {
             var seriesLength = text.Length - _fixedLength - idDigits;
             var isPossibleLength = HasSeries ? seriesLength > 0 : seriesLength == 0;
-            if (isPossibleLength && ParseFields(text, idDigits, seriesLength) is { } number)
+            if (isPossibleLength && ParseFields(text, idDigits, seriesLength, allowsUnknownDigits) is { } number)
             {
                 return number;
             }
@@ -28,7 +30,7 @@ public sealed partial class NumberFormat
         return null;
     }
 
-    private ParsedNumber? ParseFields(ReadOnlySpan<char> text, int idDigits, int seriesLength)
+    private ParsedNumber? ParseFields(ReadOnlySpan<char> text, int idDigits, int seriesLength, bool allowsUnknownDigits)
     {
         Span<DateField> dateFields = stackalloc DateField[_segments.Count];
         var dateFieldCount = 0;
@@ -53,6 +55,11 @@ public sealed partial class NumberFormat
                     break;
                 case var field when FormatField.AnyDate.HasFlag(field) && SequenceRules.ParseId(part) is { } value:
                     dateFields[dateFieldCount++] = new DateField(field, (int)value);
+                    break;
+                case var field
+                    when allowsUnknownDigits
+                        && (FormatField.AnyDate | FormatField.AnyCheck).HasFlag(field)
+                        && !part.ContainsAnyExcept(UnknownDigit):
                     break;
                 default:
                     return null;

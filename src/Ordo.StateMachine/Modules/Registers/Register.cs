@@ -80,6 +80,50 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public NumberTemplate GetNumberTemplate(in RegisterNumber number) =>
         GetNumberTemplate(number.Entry.DocumentDate, number.Period.Series);
 
+    /// <summary>Whether the register lacks a part of a number's text. A range has the text only of its end.</summary>
+    public bool LacksText(in RegisterNumber number) =>
+        number.Entry.IsRange
+        && number.Id != number.Entry.LastId
+        && GetFormat(number.Period.PeriodStartDate).DependsOnDate(number.Period.PeriodStartDate);
+
+    /// <summary>Returns a template that prints the unknown digits of a number as question marks.</summary>
+    /// <param name="statedDate">The <see cref="VoidEntry.StatedDate"/> of the number's void, or null.</param>
+    public NumberTemplate GetKnownTemplate(in RegisterNumber number, DateOnly? statedDate)
+    {
+        var (period, _, entry) = number;
+        if (!LacksText(number))
+        {
+            return GetNumberTemplate(number);
+        }
+
+        return statedDate is { } date
+            ? GetNumberTemplate(date, period.Series)
+            : GetFormat(period.PeriodStartDate).CreateTemplateForPeriodOf(entry.DocumentDate, period.Series);
+    }
+
+    /// <summary>Returns the first number of a counter that has one. This can read the history.</summary>
+    public string FormatFirstNumber(in PeriodRow period)
+    {
+        var format = GetFormat(period.PeriodStartDate);
+        var mayStartInRange = period.SkippedCount + period.RestoredCount > 0 || period.VoidedCount > 1;
+        if (!mayStartInRange || !format.DependsOnDate(period.PeriodStartDate))
+        {
+            return GetNumberTemplate(period.FirstNumberDate, period.Series).Format(period.StartId);
+        }
+
+        if (IsTrimmed(period.PeriodStartDate))
+        {
+            var template =
+                period.SkippedCount + period.RestoredCount > 0
+                    ? format.CreateTemplateForPeriodOf(period.FirstNumberDate, period.Series)
+                    : GetNumberTemplate(period.FirstNumberDate, period.Series);
+            return template.Format(period.StartId);
+        }
+
+        var first = new RegisterNumber(period, period.StartId, GetEntry(period, period.StartId));
+        return GetKnownTemplate(first, LacksText(first) ? FindVoid(first)?.StatedDate : null).Format(first.Id);
+    }
+
     public NumberTemplate GetNumberTemplate(DateOnly date, string series)
     {
         if (_cachedTemplate is null || _cachedTemplate.DocumentDate != date || _cachedTemplate.Series != series)
@@ -150,10 +194,11 @@ internal sealed partial class Register : StoredRow<RegisterRow>
 
     /// <summary>Finds a number by its formatted text, such as R-2026-00042.</summary>
     /// <remarks>The dates in a range are unknown, so its numbers match any month or day of their period.</remarks>
-    public CommandStatus FindIssuedNumber(string text, out RegisterNumber number)
+    /// <param name="allowsUnknownDate">Whether to accept the texts of <see cref="GetKnownTemplate"/> too.</param>
+    public CommandStatus FindIssuedNumber(string text, bool allowsUnknownDate, out RegisterNumber number)
     {
         number = default;
-        if (ParseNumber(text) is not { } parsed)
+        if ((ParseNumber(text) ?? (allowsUnknownDate ? _formats.ParseNumberWithoutDate(text) : null)) is not { } parsed)
         {
             return CommandStatus.NumberNotFound;
         }
@@ -185,11 +230,11 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public IssuedNumberDescription DescribeNumber(in RegisterNumber number, VoidEntry? voidEntry, long count = 1)
     {
         var (period, id, entry) = number;
-        var template = GetNumberTemplate(number);
+        var last = number with { Id = id + count - 1 };
         return new IssuedNumberDescription(
             Row.PeriodRule.GetPeriodName(period.PeriodStartDate),
             id,
-            template.Format(id),
+            GetKnownTemplate(number, voidEntry?.StatedDate).Format(id),
             entry.IsRange ? null : entry.DocumentDate,
             entry.Origin.WallClockMs,
             entry.IdempotencyKey,
@@ -199,8 +244,8 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         )
         {
             Kind = voidEntry is null ? entry.Kind : RegisterEntryKind.Void,
-            LastId = id + count - 1,
-            LastFormattedNumber = count > 1 ? template.Format(id + count - 1) : null,
+            LastId = last.Id,
+            LastFormattedNumber = count > 1 ? GetKnownTemplate(last, statedDate: null).Format(last.Id) : null,
             CreatedBy = entry.Origin.UserName,
             Reference = entry.Reference,
             Reason = entry.Reason,

@@ -34,7 +34,7 @@ internal static class RegisterAudit
                 close.IsClosed ? "sequence.close" : "sequence.reopen",
                 name,
                 ("period", close.PeriodName),
-                ("issued", table.DescribePeriod(name, close.PeriodName).Counters.Sum(row => row.IssuedCount))
+                ("issued", table.CountIssued(name, close.PeriodName))
             ),
             TrimRegisterCommand trim => AuditRecord.Create(
                 "sequence.trim",

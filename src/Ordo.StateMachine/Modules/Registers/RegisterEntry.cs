@@ -81,11 +81,20 @@ internal readonly record struct RegisterEntry(
 /// <summary>The void of one number. The history stores the record under the number's ID.</summary>
 internal readonly record struct VoidEntry(EntryOrigin Origin, long Id, string Reason)
 {
+    /// <summary>
+    /// A date that fits the text with which a number inside a range was voided. Null if the register knew the text, if
+    /// the void did not state it, or before feature level 2.
+    /// </summary>
+    public DateOnly? StatedDate { get; init; }
+
     public static VoidEntry Read(HistoryItem record)
     {
         var reader = new ByteReader(record.Value.Span);
         var kind = (RegisterEntryKind)reader.ReadByte();
-        var entry = new VoidEntry(EntryOrigin.Read(ref reader), (long)record.Key.Offset, reader.ReadString());
+        var entry = new VoidEntry(EntryOrigin.Read(ref reader), (long)record.Key.Offset, reader.ReadString())
+        {
+            StatedDate = reader.RemainingBytes > 0 ? NumberFormatRow.ReadDate(ref reader) : null,
+        };
         return reader.IsFullyConsumed && kind == RegisterEntryKind.Void
             ? entry
             : throw new HistoryReadException($"The void at {record.Key} is malformed.");
@@ -96,6 +105,10 @@ internal readonly record struct VoidEntry(EntryOrigin Origin, long Id, string Re
         writer.WriteByte((byte)RegisterEntryKind.Void);
         Origin.WriteTo(writer);
         writer.WriteString(Reason);
+        if (StatedDate is { } date)
+        {
+            writer.WriteVarUInt64((ulong)date.DayNumber);
+        }
     }
 }
 

@@ -56,6 +56,18 @@ internal sealed partial class RegisterTable
             : (CommandStatus.PeriodNotFound, []);
     }
 
+    public IEnumerable<PeriodDescription> EnumerateCounters(string name) =>
+        _sequences.Find(name)?.NumberRegister is { } register
+            ? register.Periods.EnumerateFrom(new(default, Series: "")).Select(row => DescribeCounts(register, row))
+            : [];
+
+    /// <summary>Returns how many numbers of a period were issued and are not void. It reads no history.</summary>
+    public long CountIssued(string name, string period) =>
+        _sequences.Find(name)?.NumberRegister is { } register
+        && register.Row.PeriodRule.TryParsePeriodName(period, out var start)
+            ? register.Periods.EnumerateSeries(start).Sum(row => DescribeCounts(register, row).IssuedCount)
+            : 0;
+
     public (string Name, int SeriesCount)? FindRegisterWithMostSeries()
     {
         // The name breaks ties, because the order of the registers differs between members.
@@ -95,7 +107,7 @@ internal sealed partial class RegisterTable
         }
 
         var lastNumber = register.LatestUsedOrNewestPeriod is { } period
-            ? DescribePeriod(register, period).LastFormattedNumber
+            ? DescribeCounts(register, period).LastFormattedNumber
             : null;
         return (register.FormatRows[^1].FormatPattern, lastNumber);
     }
@@ -118,13 +130,18 @@ internal sealed partial class RegisterTable
         var periodStart = number.Period.PeriodStartDate;
         var isClosed = register.GetClosedAtMs(periodStart) > 0;
         var closedPeriod = isClosed ? register.Row.PeriodRule.GetPeriodName(periodStart) : null;
-        return (register.GetNumberTemplate(number).Format(number.Id), closedPeriod);
+        var template = GetTemplateOfVoid(register, number, FindStatedDate(register, number, command));
+        return (template.Format(number.Id), closedPeriod);
     }
 
-    private static CommandStatus FindNumber(Register register, VoidNumberCommand command, out RegisterNumber number) =>
+    private CommandStatus FindNumber(Register register, VoidNumberCommand command, out RegisterNumber number) =>
         command.Id is { } id
             ? register.FindIssuedId(id, out number)
-            : register.FindIssuedNumber(command.FormattedNumber, out number);
+            : register.FindIssuedNumber(
+                command.FormattedNumber,
+                allowsUnknownDate: services.HasFeatureLevel(FeatureLevel.Second),
+                out number
+            );
 
     public (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
@@ -147,7 +164,7 @@ internal sealed partial class RegisterTable
 
         if (query.FormattedNumber.Length > 0)
         {
-            var status = register.FindIssuedNumber(query.FormattedNumber, out var number);
+            var status = register.FindIssuedNumber(query.FormattedNumber, allowsUnknownDate: true, out var number);
             var end = new RegisterCursor(DateOnly.MaxValue, long.MaxValue, position);
             return status == CommandStatus.Ok
                 ? (status, new RegisterPage([register.DescribeNumber(number, register.FindVoid(number))], end))
@@ -166,11 +183,16 @@ internal sealed partial class RegisterTable
             return (CommandStatus.PeriodTrimmed, null);
         }
 
+        if (position < register.Row.CompleteSinceLogPosition)
+        {
+            return (CommandStatus.RegisterChanged, null);
+        }
+
         var startDate = query.IsDescending ? DateOnly.MaxValue : DateOnly.MinValue;
         var start = new RegisterCursor(startDate, LastNumberId: -1, position);
         if (query.AfterNumber.Length > 0)
         {
-            var status = register.FindIssuedNumber(query.AfterNumber, out var after);
+            var status = register.FindIssuedNumber(query.AfterNumber, allowsUnknownDate: true, out var after);
             if (status != CommandStatus.Ok)
             {
                 return (status, null);
@@ -218,6 +240,12 @@ internal sealed partial class RegisterTable
     }
 
     private static PeriodDescription DescribePeriod(Register register, PeriodRow row) =>
+        DescribeCounts(register, row) with
+        {
+            FirstFormattedNumber = row.HasIssuedNumbers ? register.FormatFirstNumber(row) : null,
+        };
+
+    private static PeriodDescription DescribeCounts(Register register, PeriodRow row) =>
         new(
             register.Row.PeriodRule.GetPeriodName(row.PeriodStartDate),
             row.StartId,
@@ -231,9 +259,6 @@ internal sealed partial class RegisterTable
             row.Series
         )
         {
-            FirstFormattedNumber = row.HasIssuedNumbers
-                ? register.GetNumberTemplate(row.FirstNumberDate, row.Series).Format(row.StartId)
-                : null,
             SkippedCount = row.SkippedCount,
             RestoredCount = row.RestoredCount,
         };

@@ -31,7 +31,7 @@ internal sealed partial class RegisterTable
         }
 
         return sequence is null || rejection is not null
-            ? new ResumePreview(rejection ?? _sequences.DescribeMissing(command.Name))
+            ? _sequences.PreviewResumeOfMissing(command)
             : _sequences.PreviewResume(sequence, command.Evidence, earlierSeries);
     }
 

@@ -297,9 +297,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             return CommandResult.FromStatus(status);
         }
 
-        var template = register.GetNumberTemplate(number);
         if (register.FindVoid(number) is { } existing)
         {
+            var template = GetTemplateOfVoid(register, number, existing.StatedDate);
             return CommandResult.FromStatus(
                 CommandStatus.NumberAlreadyVoided,
                 new VoidedNumber(number.Id, existing.Origin.WallClockMs, template)
@@ -315,10 +315,28 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             return rejection;
         }
 
-        var entry = new VoidEntry(EntryOrigin.WithSubject(context), number.Id, command.Reason);
+        var entry = new VoidEntry(EntryOrigin.WithSubject(context), number.Id, command.Reason)
+        {
+            StatedDate = FindStatedDate(register, number, command),
+        };
         register.AddVoid(number, entry, context.OwnerUserId, _scratch);
-        return CommandResult.Ok(new VoidedNumber(number.Id, context.WallClockMs, template));
+        return CommandResult.Ok(
+            new VoidedNumber(number.Id, context.WallClockMs, GetTemplateOfVoid(register, number, entry.StatedDate))
+        );
     }
+
+    private DateOnly? FindStatedDate(Register register, in RegisterNumber number, VoidNumberCommand command) =>
+        services.HasFeatureLevel(FeatureLevel.Second) && register.LacksText(number)
+            ? register.ParseNumber(command.FormattedNumber)?.Date
+            : null;
+
+    /// <remarks>
+    /// At feature level 1, results and audit records give all numbers of a range the date of its end.
+    /// </remarks>
+    private NumberTemplate GetTemplateOfVoid(Register register, in RegisterNumber number, DateOnly? statedDate) =>
+        services.HasFeatureLevel(FeatureLevel.Second)
+            ? register.GetKnownTemplate(number, statedDate)
+            : register.GetNumberTemplate(number);
 
     private CommandResult CloseOrReopenPeriod(Register register, ClosePeriodCommand close, CommandContext context)
     {

@@ -22,6 +22,12 @@ public interface ISequencesView
     /// </summary>
     long? BackupTimeMs { get; }
 
+    /// <summary>
+    /// The IDs of the files with newer numbers that a restore has exported. A resume must have all these files. The
+    /// list is empty once new names have resumed.
+    /// </summary>
+    IReadOnlyList<string> AwaitedExports { get; }
+
     /// <summary>Whether a request for IDs may create its sequence.</summary>
     bool IsAutoCreateEnabled { get; }
 
@@ -48,6 +54,9 @@ public interface ISequencesView
 
     /// <summary>Returns the names of the sequences that are deleted but not purged, in ordinal order.</summary>
     IEnumerable<string> EnumerateDeletedNames();
+
+    /// <summary>Returns the highest ID that a deleted sequence may not issue again, or null if none is known.</summary>
+    long? FindLastIdOfDeleted(string name);
 }
 
 /// <summary>Adds the sequences to <see cref="IStateView"/>.</summary>

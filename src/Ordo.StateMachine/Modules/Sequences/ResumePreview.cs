@@ -9,9 +9,15 @@ namespace Ordo.StateMachine;
 /// <param name="Rejection">
 /// Why the command would be rejected as a whole, for example because the sequence does not exist, or null.
 /// </param>
-/// <param name="WasRestored">Whether a restore has suspended the sequence, even if it has resumed since.</param>
+/// <param name="WasRestored">
+/// Whether a restore has suspended the sequence, even if it has resumed since. For a deleted sequence, whether a resume
+/// has yet to name it.
+/// </param>
 public sealed record ResumePreview(CommandResult? Rejection = null, bool WasRestored = false)
 {
+    /// <summary>Whether the sequence stays deleted, so that the command changes only its remembered ID.</summary>
+    public bool IsDeleted { get; init; }
+
     public List<NumberRejection> RejectedNumbers { get; } = [];
 
     public List<UsedCounter> Counters { get; } = [];

@@ -61,6 +61,7 @@ internal static class SequenceAudit
             "sequence.resume",
             resume.Name,
             ("suspended", table.TryGet(resume.Name, out var sequence) && sequence.IsSuspended),
+            ("deleted", table.Find(resume.Name) is null ? true : null),
             ("last", FindLastNumber(resume.Name, table)),
             DescribeEvidence(resume.Evidence, isRegister: table.Find(resume.Name)?.Numbering is not null),
             ("closedPeriod", table.Find(resume.Name)?.Numbering?.FindClosedPeriodsToRaise(numbers))

@@ -2,6 +2,7 @@ using System;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Globalization;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
@@ -26,6 +27,8 @@ internal sealed partial class SequenceTable
 
     public long? BackupTimeMs => _suspendedNames.Row?.BackupTimeMs;
 
+    public IReadOnlyList<string> AwaitedExports => _suspendedNames.Row?.AwaitedExports?.Split(' ') ?? [];
+
     public override void OnRestore(CommandContext context, long backupTimeMs)
     {
         foreach (var sequence in _byName.Values)
@@ -37,15 +40,24 @@ internal sealed partial class SequenceTable
         // next ID in its tombstone is therefore no longer a safe place to continue.
         foreach (var tombstone in _tombstones.Rows)
         {
-            _tombstones.Set(tombstone with { NextId = null });
+            _tombstones.Set(tombstone.ToUnconfirmed(services.HasFeatureLevel(FeatureLevel.Second)));
         }
 
-        _suspendedNames.Set(new SuspendedNamesRow(Suspend(AreNewNamesSuspended), BackupTimeMs ?? backupTimeMs));
+        var names = _suspendedNames.Row ?? new SuspendedNamesRow(Suspension.Suspended, backupTimeMs);
+        _suspendedNames.Set(names with { Suspension = Suspend(AreNewNamesSuspended) });
 
         static Suspension Suspend(bool wasSuspended) => wasSuspended ? Suspension.MustBeNamed : Suspension.Suspended;
     }
 
     public override bool AreLoadedRecordsConsistent() => SuspendedCount == 0 || AreNewNamesSuspended;
+
+    /// <inheritdoc cref="RestoredSequences.AwaitExports"/>
+    internal void AwaitExports(IEnumerable<string> exportIds)
+    {
+        var names = _suspendedNames.Row ?? throw new InvalidOperationException("The state has not been restored.");
+        var all = AwaitedExports.Union(exportIds, StringComparer.Ordinal).ToList();
+        _suspendedNames.Set(names with { AwaitedExports = all.Count > 0 ? string.Join(' ', all) : null });
+    }
 
     internal CommandResult RejectAsSuspended(bool exists)
     {
@@ -130,7 +142,7 @@ internal sealed partial class SequenceTable
     {
         if (Find(command.Name) is not { } sequence)
         {
-            return DescribeMissing(command.Name);
+            return ResumeDeleted(command);
         }
 
         var result = command.Evidence switch

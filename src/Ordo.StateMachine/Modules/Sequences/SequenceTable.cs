@@ -246,7 +246,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
             return isPurged ? CommandResult.Ok() : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
-        var tombstone = TombstoneRow.For(sequence);
+        var tombstone = TombstoneRow.For(sequence, services.HasFeatureLevel(FeatureLevel.Second));
         if (sequence.Numbering?.TryDelete(request.Purge) == false)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
@@ -313,6 +313,9 @@ internal sealed partial class SequenceTable(ModuleServices services)
         _byName.EnumerateAfter(after).Select(sequence => sequence.RowWithEffectiveLastId);
 
     public IEnumerable<string> EnumerateDeletedNames() => _tombstones.Rows.Select(row => row.SequenceName);
+
+    public long? FindLastIdOfDeleted(string name) =>
+        FindTombstone(name)?.LowestNextId is > 0 and var nextId ? nextId - 1 : null;
 
     public override AuditRecord? DescribeChange(Command command, CommandContext context) =>
         SequenceAudit.Describe(command, this);

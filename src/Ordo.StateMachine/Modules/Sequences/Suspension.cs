@@ -36,7 +36,14 @@ public enum Suspension : byte
 /// </summary>
 /// <param name="Suspension">The suspension with which a new sequence starts.</param>
 /// <param name="BackupTimeMs">See <see cref="ISequencesView.BackupTimeMs"/>.</param>
-internal readonly record struct SuspendedNamesRow(Suspension Suspension, long BackupTimeMs) : IStateRecord
+/// <param name="AwaitedExports">
+/// <see cref="ISequencesView.AwaitedExports"/>, separated by spaces. Only a restore sets it, at feature level 2.
+/// </param>
+internal readonly record struct SuspendedNamesRow(
+    Suspension Suspension,
+    long BackupTimeMs,
+    string? AwaitedExports = null
+) : IStateRecord
 {
     public Charge Charge => Charge.None;
 
@@ -45,11 +52,19 @@ internal readonly record struct SuspendedNamesRow(Suspension Suspension, long Ba
         writer.WriteByte((byte)SequenceRecordKind.SuspendedNames);
         writer.WriteByte((byte)Suspension);
         writer.WriteVarUInt64((ulong)BackupTimeMs);
+        if (AwaitedExports is not null)
+        {
+            writer.WriteString(AwaitedExports);
+        }
     }
 
     public static bool TryRead(ref ByteReader reader, out SuspendedNamesRow row)
     {
-        row = new SuspendedNamesRow((Suspension)reader.ReadByte(), (long)reader.ReadVarUInt64());
+        row = new SuspendedNamesRow(
+            (Suspension)reader.ReadByte(),
+            (long)reader.ReadVarUInt64(),
+            reader.RemainingBytes > 0 ? reader.ReadString() : null
+        );
         return !reader.HasFailed
             && row.Suspension is Suspension.Suspended or Suspension.MustBeNamed
             && row.BackupTimeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs;

@@ -193,7 +193,7 @@ internal sealed class RegisterReconciliation
     /// <summary>Returns the text on the documents that have an entry's number, and how many there are.</summary>
     private (string Text, long Count) RemoveDocuments(RegisterEntry entry)
     {
-        if (_schedule.ParseNumber(entry.Number) is not { } number)
+        if ((_schedule.ParseNumber(entry.Number) ?? _schedule.ParseNumberWithoutDate(entry.Number)) is not { } number)
         {
             return (entry.Number, 0);
         }
@@ -201,7 +201,7 @@ internal sealed class RegisterReconciliation
         var count = _unmatched.Remove(number);
         if (count == 0 && !entry.HasDate && _documentDatesByPeriod.TryGetValue(entry.Period, out var dates))
         {
-            // A month or day in the text of an undated entry is only a guess.
+            // An undated entry matches any month or day of its period.
             foreach (var date in dates)
             {
                 var candidate = number with { Date = date };
@@ -213,7 +213,7 @@ internal sealed class RegisterReconciliation
             }
         }
 
-        return (entry.Number, count);
+        return (count > 0 ? Format(number) : entry.Number, count);
     }
 
     /// <summary>A number without an entry was trimmed, is older than the register, or was never issued.</summary>

@@ -37,13 +37,13 @@ export function Report({ name, period }) {
 }
 
 async function loadReport(name, period, signal) {
-  const { counters } = await get(`${sequencePath(name)}/periods/${segment(period)}`, {}, signal);
+  const { counters, position, auditOffset } = await get(`${sequencePath(name)}/periods/${segment(period)}`, {}, signal);
   const isTrimmed = counters.some(row => row.trimmed);
-  const query = { period, exceptions: true };
+  const query = { period, exceptions: true, position };
   return {
     counters: counters.filter(row => row.lastNumber),
     exceptions: isTrimmed ? null : await getList(registerPath(name), 'entries', query, maxRows, signal),
-    records: await loadRecords(name, signal),
+    records: await loadRecords(name, auditOffset, signal),
     closedAt: counters[0]?.closedAt,
     loadedAt: Date.now(),
   };
@@ -68,8 +68,11 @@ function exceptionTable(list, command) {
 }
 
 /** Voids are read separately, so that many of them cannot push a purge off the list. */
-function loadRecords(name, signal) {
-  const read = actionPrefix => getList('v1/audit', 'records', { name, actionPrefix, descending: true }, maxRows, signal);
+function loadRecords(name, lastOffset, signal) {
+  const read = async actionPrefix => {
+    const list = await getList('v1/audit', 'records', { name, actionPrefix, descending: true }, maxRows, signal);
+    return { ...list, items: list.items.filter(record => record.offset <= lastOffset) };
+  };
   return Promise.all([read('sequence.'), read('number.')]);
 }
 

@@ -1,0 +1,108 @@
+using System.Globalization;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Backups;
+
+/// <summary>What is needed to tell whether one state has numbers that another lacks.</summary>
+/// <param name="Time">When the backup was taken, or else when the state last changed.</param>
+/// <param name="Restores">The restores that have led to the state, oldest first.</param>
+/// <param name="LastIds">The last ID of each counter that has issued one, even in a deleted sequence.</param>
+/// <param name="Names">The names of the sequences, including the deleted ones.</param>
+/// <param name="MayHaveIssued">False if every sequence with numbers is still suspended.</param>
+internal sealed record StateSummary(
+    Guid ClusterId,
+    ulong Position,
+    DateTimeOffset Time,
+    IReadOnlyList<StateSummary.Restore> Restores,
+    IReadOnlyDictionary<(string Name, string Period, string Series), long> LastIds,
+    IReadOnlySet<string> Names,
+    bool AreNewNamesSuspended,
+    bool MayHaveIssued
+)
+{
+    private const int AuditPageSize = 1000;
+
+    public static StateSummary Of(RestoreSource source)
+    {
+        var state = source.State;
+        var sequences = state.Sequences.EnumerateAfter("").ToList();
+        var deletedNames = state.Sequences.EnumerateDeletedNames().ToList();
+        Dictionary<(string Name, string Period, string Series), long> lastIds = [];
+        foreach (var sequence in sequences)
+        {
+            if (state.Registers.Summarize(sequence.Name) is null && sequence.LastId >= sequence.StartId)
+            {
+                lastIds[(sequence.Name, "", "")] = sequence.LastId;
+            }
+
+            foreach (
+                var counter in state
+                    .Registers.EnumerateCounters(sequence.Name)
+                    .Where(row => row.LastFormattedNumber is not null)
+            )
+            {
+                lastIds[(sequence.Name, counter.Name, counter.Series)] = counter.LastIssuedId;
+            }
+        }
+
+        var usedNames = lastIds.Keys.Select(key => key.Name).ToHashSet();
+        foreach (var name in deletedNames)
+        {
+            if (state.Sequences.FindLastIdOfDeleted(name) is { } lastId)
+            {
+                lastIds[(name, "", "")] = lastId;
+            }
+        }
+
+        var restores = ReadRestores(state);
+        var lastChange = restores
+            .Select(restore => restore.Time)
+            .Append(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs))
+            .Max();
+        return new StateSummary(
+            source.ClusterId,
+            state.Position,
+            source.Backup?.Time ?? lastChange,
+            restores,
+            lastIds,
+            sequences.Select(sequence => sequence.Name).Concat(deletedNames).ToHashSet(),
+            state.Sequences.AreNewNamesSuspended,
+            MayHaveIssued: sequences.Exists(sequence => !sequence.IsSuspended && usedNames.Contains(sequence.Name))
+                || (deletedNames.Count > 0 && !state.Sequences.AreNewNamesSuspended)
+        );
+    }
+
+    /// <summary>Returns the sequences that have a counter which is lower in another state, or missing there.</summary>
+    public HashSet<string> FindNamesAheadOf(StateSummary other) =>
+        [
+            .. LastIds
+                .Where(pair => pair.Value > other.LastIds.GetValueOrDefault(pair.Key, -1))
+                .Select(pair => pair.Key.Name),
+        ];
+
+    private static List<Restore> ReadRestores(OrdoState state)
+    {
+        List<Restore> restores = [];
+        long? after = null;
+        do
+        {
+            var query = new AuditQuery(ActionPrefix: "cluster.restore", After: after);
+            var page = state.Audit.ReadPage(Principal.System, query, AuditPageSize)!;
+            restores.AddRange(page.Records.Select(ToRestore));
+            after = page.NextAfter;
+        } while (after is not null);
+        return restores;
+    }
+
+    private static Restore ToRestore(AuditRecord record)
+    {
+        var text = record.Details.FirstOrDefault(detail => detail.Name == "backupTime").Value;
+        return new Restore(
+            DateTimeOffset.FromUnixTimeMilliseconds(record.TimeMs),
+            DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var backupTime) ? backupTime : null
+        );
+    }
+
+    /// <param name="BackupTime">The time of the state that was restored, or null if it is not recorded.</param>
+    internal sealed record Restore(DateTimeOffset Time, DateTimeOffset? BackupTime);
+}

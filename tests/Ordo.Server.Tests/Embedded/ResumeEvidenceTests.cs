@@ -1,0 +1,194 @@
+using System.Text;
+using Ordo.Client;
+using Ordo.StateMachine;
+using static Ordo.Server.Tests.Embedded.RestoredMember;
+
+namespace Ordo.Server.Tests.Embedded;
+
+/// <summary>Tests what a resume makes of incomplete exports, of voids, and of rows of deleted sequences.</summary>
+[Kind(TestKind.RealTime)]
+public sealed class ResumeEvidenceTests : IAsyncDisposable
+{
+    private static readonly ResumeOptions All = new() { All = true };
+    private static readonly DateOnly LastYear = new(2025, 5, 1);
+    private static readonly DateOnly ThisYear = new(2026, 5, 1);
+
+    /// <summary>
+    /// The last documents are A/2025/2 in a closed year, A/2026/3 before a void and a skip, and B/2026/1.
+    /// </summary>
+    private static readonly Command[] Backup =
+    [
+        new CreateRegisterCommand("inv", "{series}/{yyyy}/{id}", new PeriodRule(PeriodKind.Year)),
+        new IssueNumbersCommand("inv", LastYear, Count: 2, Series: "A"),
+        new ClosePeriodCommand("inv", "2025"),
+        new IssueNumbersCommand("inv", ThisYear, Count: 4, Series: "A"),
+        new VoidNumberCommand("inv", "A/2026/4", "jam"),
+        new AdvanceSequenceCommand("inv", "A/2026/6"),
+        new IssueNumbersCommand("inv", ThisYear, Series: "B"),
+        new NextIdsCommand("ids", Count: 9),
+    ];
+
+    private readonly EmbeddedHostHarness _hosts = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
+
+    [Fact]
+    public async Task Incomplete_export_keeps_its_sequence_suspended_until_it_is_accepted()
+    {
+        var client = await StartAsync(_hosts, Backup);
+        var complete = await PlanAsync(client, All, "ids,2", "inv,A/2026/3", "inv,B/2026/1");
+        Assert.Empty(complete.Errors.Concat(complete.Warnings));
+
+        await AssertGapAsync("ends at A/2026/2, although A/2026/3", "inv,A/2026/2", "inv,B/2026/1");
+        await AssertGapAsync("ends at A/2025/1", "inv,A/2025/1", "inv,A/2026/3", "inv,B/2026/1");
+        await AssertGapAsync("lacks a period or series, although B/2026/1", "inv,A/2026/9");
+        await AssertGapAsync("no number of the sequence", "inv");
+        await AssertGapAsync("no number of the sequence");
+
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => ResumeAsync(client, All, "ids,2", "inv,A/2026/2"));
+        await AssertSuspendedAsync(NextAsync(client, "A"));
+        Assert.Equal(10, await client.GetSequence("ids").NextAsync(Token));
+
+        await ResumeAsync(client, All with { AcceptIncomplete = ["other", "inv"] }, "ids,2", "inv");
+        Assert.Equal("A/2026/7", await NextAsync(client, "A"));
+
+        async Task AssertGapAsync(string error, params string[] rows)
+        {
+            var plan = await PlanAsync(client, All, ["ids,2", .. rows]);
+            Assert.Contains(error, Assert.Single(plan.Errors), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Periods_beyond_the_description_of_a_register_are_checked_too()
+    {
+        var series = Enumerable.Range(0, 5001).Select(index => $"S{index}").ToList();
+        DateOnly[] dates = [LastYear, ThisYear];
+        var issues = dates.SelectMany(_ => series, (date, name) => new IssueNumbersCommand("inv", date, Series: name));
+        var client = await StartAsync(_hosts, [Backup[0], .. issues]);
+        var rows = dates.SelectMany(_ => series, (date, name) => $"inv,{name}/{date.Year}/1");
+
+        var plan = await PlanAsync(client, All, [.. rows.Skip(1)]);
+
+        Assert.Contains("S0/2025/1", Assert.Single(plan.Errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Voids_are_repeated_before_the_sequence_resumes_and_need_no_document()
+    {
+        var client = await StartAsync(_hosts, Backup, awaitedExport: "old");
+        var export = await ReadAsync(
+            """
+            { "ids": ["old"], "sequences": [
+              { "name": "inv", "lastNumbers": ["A/2026/9", "B/2026/1"], "voids": [
+                { "number": "A/2026/4", "reason": "jam" },
+                { "number": "A/2026/8", "reason": "shredded" },
+                { "number": "B/2026/1", "reason": "unpaid" } ] },
+              { "name": "later", "lastNumbers": ["L-2"], "voids": [{ "number": "L-2", "reason": "test" }],
+                "settings": { "start": 1, "step": 1, "keyRetention": "01:00:00", "format": "L-{id}" } } ] }
+            """
+        );
+        string[] rows = ["ids,9", "inv,A/2026/7"];
+        await AssertSuspendedAsync(PlanAsync(client, All, rows));
+
+        var options = All with { Voids = [export] };
+        await ResumeAsync(client, options, rows);
+
+        Assert.False((await PlanAsync(client, options, rows)).HasChanges);
+        Assert.Equal(["A/2026/4 jam", "A/2026/8 shredded", "B/2026/1 unpaid"], await ListVoidsAsync(client, "inv"));
+        Assert.Equal(["L-2 test"], await ListVoidsAsync(client, "later"));
+        Assert.Equal("A/2026/10", await NextAsync(client, "A"));
+    }
+
+    [Fact]
+    public async Task Late_file_of_voids_does_not_void_a_number_that_was_issued_again()
+    {
+        var client = await StartAsync(_hosts, Backup);
+        string[] rows = ["ids,9", "inv,A/2026/3", "inv,B/2026/1"];
+        await ResumeAsync(client, All, rows);
+        Assert.Equal("B/2026/2", await NextAsync(client, "B"));
+        var export = await ReadAsync(
+            """
+            { "sequences": [{ "name": "inv", "voids": [
+              { "number": "B/2026/2", "reason": "jam" }, { "number": "B/2026/3", "reason": "jam" } ] }] }
+            """
+        );
+
+        var plan = await PlanAsync(client, All with { Voids = [export] }, rows);
+        await plan.ApplyAsync(cancellationToken: Token);
+
+        Assert.Contains("B/2026/2", Assert.Single(plan.Warnings), StringComparison.Ordinal);
+        Assert.Equal(["A/2026/4 jam", "B/2026/3 jam"], await ListVoidsAsync(client, "inv"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    [InlineData("inv,A/2026/4")]
+    [InlineData("""{ "sequences": [{ "name": "inv" }""")]
+    [InlineData("""{ "sequences": [null] }""")]
+    [InlineData("""{ "sequences": [{ "name": "in v" }] }""")]
+    [InlineData("""{ "sequences": [{ "name": "inv", "void": [] }] }""")]
+    [InlineData("""{ "sequences": [{ "name": "inv", "voids": [{ "number": "1" }] }] }""")]
+    public Task Damaged_file_of_voids_is_rejected(string json) =>
+        Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(json));
+
+    [Fact]
+    public async Task Rows_of_deleted_sequences_fail_nothing_and_the_sequences_stay_deleted()
+    {
+        Command[] backup =
+        [
+            new NextIdsCommand("past", Count: 5),
+            new NextIdsCommand("reused", Count: 5),
+            new NextIdsCommand("unnamed", Count: 5),
+            new NextIdsCommand("formatted-later"),
+            new NextIdsCommand("Past"),
+            new CreateRegisterCommand("bills", "B-{id}", new PeriodRule(PeriodKind.None)),
+            new IssueNumbersCommand("bills", ThisYear),
+            new ClosePeriodCommand("bills", "all"),
+            new TrimRegisterCommand("bills", "all"),
+            .. "past reused unnamed formatted-later bills".Split(' ').Select(name => new DeleteSequenceCommand(name)),
+        ];
+        var client = await StartAsync(_hosts, backup);
+        string[] rows = ["past,3", "reused,40", "bills,B-1", "formatted-later,1", "formatted-later,F-1", "Past,1"];
+
+        var plan = await PlanAsync(client, All with { DefineMissing = _ => new() }, rows);
+        await plan.ApplyAsync(cancellationToken: Token);
+
+        Assert.Contains("Sequences that stay deleted: 4", plan.ToString(), StringComparison.Ordinal);
+        Assert.False((await PlanAsync(client, All, rows)).HasChanges);
+        Assert.Equal(1, await client.GetSequence("new").NextAsync(Token));
+        await AssertDeletedAsync("past", "start 6");
+        await AssertDeletedAsync("reused", "start 41");
+        await AssertDeletedAsync("unnamed", "may have lost its last IDs");
+        await AssertDeletedAsync("formatted-later", "may have lost its last IDs");
+        await AssertDeletedAsync("bills", "Use another name");
+
+        async Task AssertDeletedAsync(string name, string advice)
+        {
+            var error = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                client.GetSequence(name).NextAsync(Token).AsTask()
+            );
+            Assert.Equal(OrdoErrorCode.SequenceDeleted, error.ErrorCode);
+            Assert.Contains(advice, error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task<string> NextAsync(IOrdoClient client, string series) =>
+        (await client.GetSequence("inv").WithSeries(series).NextNumberAsync(ThisYear, cancellationToken: Token)).Number;
+
+    private static ValueTask<List<string>> ListVoidsAsync(IOrdoClient client, string name) =>
+        client
+            .GetSequence(name)
+            .ListEntriesAsync(new RegisterFilter { Voided = true }, cancellationToken: Token)
+            .Select(entry => $"{entry.Number} {entry.VoidReason}")
+            .ToListAsync(Token);
+
+    private static async Task<VoidExport> ReadAsync(string json)
+    {
+        using var stream = new MemoryStream(Encoding.UTF8.GetBytes(json));
+        return await VoidExport.ReadAsync(stream, Token);
+    }
+}
