@@ -149,7 +149,8 @@ internal static class ClusterCommand
             return;
         }
 
-        Console.Out.WriteLine(Summarize(cluster));
+        var level = cluster.FeatureLevel is { } reported ? $"; feature level: {reported}" : "";
+        Console.Out.WriteLine(Summarize(cluster) + level);
 
         var table = new TextTable("member", "role", "voter", "applied", "lag", "version", "address");
         foreach (var member in cluster.Members)
@@ -168,7 +169,7 @@ internal static class ClusterCommand
         table.WriteToConsole();
         if (cluster.FeatureLevelDetail is { } obstacle)
         {
-            Console.Out.WriteLine($"The cluster is at feature level {cluster.FeatureLevel}. {obstacle}");
+            Console.Out.WriteLine(obstacle);
         }
 
         Console.Out.WriteLine(HealthCommand.ToLine(cluster.Health, cluster.HealthDetail));

@@ -1,5 +1,3 @@
-using Ordo.Protocol;
-
 namespace Ordo.Client;
 
 /// <summary>Keeps other processes from handling a consumer's messages, and is acquired again after a loss.</summary>

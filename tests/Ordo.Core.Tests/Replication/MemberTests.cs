@@ -2,8 +2,6 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
 using Ordo.StateMachine.Tests;
-using CounterValue = Ordo.Simulation.CounterValue;
-using IncrementCounterCommand = Ordo.Simulation.IncrementCounterCommand;
 
 namespace Ordo.Replication.Tests;
 

@@ -24,7 +24,7 @@ public sealed class EtcdInitTests
             "team/"
         );
         Assert.Equal(
-            $"backend: etcd at {etcd.CommaSeparatedClientEndpoints}",
+            $"backend: etcd at {etcd.CommaSeparatedClientEndpoints}; feature level: 2",
             (await cluster.RunOrdoAndGetOutputAsync("cluster", "status"))[0]
         );
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));
