@@ -66,7 +66,7 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             OrdoErrorCode.Invalid => "A value of the request is invalid. Check the request.",
             OrdoErrorCode.KeyReused =>
                 "The idempotency key was used for a different request. For the same operation, repeat the original "
-                    + "request with its date. Only another operation needs a new key.",
+                    + "request unchanged. Only another operation needs a new key.",
             OrdoErrorCode.PeriodClosed => "The date is in a closed period. Use a date in an open period.",
             OrdoErrorCode.NotFound => "The number, period or other item does not exist. Check the request.",
             OrdoErrorCode.FormatMismatch => "The date, series or number does not fit the format. Check the request.",

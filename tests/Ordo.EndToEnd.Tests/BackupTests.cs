@@ -364,6 +364,10 @@ public sealed class BackupTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+
+        // The original configuration names the directory of the running member, which a restore would refuse.
+        var config = Path.Combine(cluster.WorkingDirectory, "ordo.json");
+        File.Copy(Path.Combine(cluster.WorkingDirectory, "ordo-data/ordo.json"), config);
         var waiting = Path.Combine(cluster.WorkingDirectory, "waiting");
         using (DataDirectories.Open(PosixDisk.CreateDirectory(waiting), waiting, new MemberId(1)))
         {
@@ -379,7 +383,7 @@ public sealed class BackupTests
         Task<ProcessResult> RestoreAsync(string directory) =>
             TestChildProcess.RunOrdoAsync(
                 cluster.WorkingDirectory,
-                ["restore", "ordo.backup", "--config", "ordo-data/ordo.json", "--data", directory]
+                ["restore", "ordo.backup", "--config", config, "--data", directory]
             );
     }
 

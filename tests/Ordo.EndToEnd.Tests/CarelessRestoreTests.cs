@@ -4,8 +4,9 @@ namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Takes a cluster through several disasters, with an operator who makes random mistakes.</summary>
 /// <remarks>
-/// The operator picks any backup, exports old rows, and forgets files. After a refusal, the operator does what the
-/// message says, but never accepts a risk. A number that no file and no readable data has is forgotten by the test too.
+/// The operator picks any backup, exports old rows, forgets files, and purges the invoices. After a refusal, the
+/// operator does what the message says, but never accepts a risk. A number that no file and no readable data has is
+/// forgotten by the test too.
 /// </remarks>
 [Part(TestPart.Seeds, TestTier.Integration)]
 public sealed class CarelessRestoreTests
@@ -32,7 +33,7 @@ public sealed class CarelessRestoreTests
     }
 
     /// <summary>A backup or a retired directory, and the numbers that its state lists.</summary>
-    private sealed record Copy(string Path, List<Issue> Issues);
+    private sealed record Copy(string Path, List<Issue> Issues, bool IsPurged = false);
 
     private sealed class Scenario(RetiringMember member, Random random, string description)
     {
@@ -62,13 +63,15 @@ public sealed class CarelessRestoreTests
             for (var disaster = 1; disaster <= DisasterCount; disaster++)
             {
                 await WorkAsync();
-                if (random.Next(2) == 0)
+                var hasNewBackup = random.Next(2) == 0;
+                if (hasNewBackup)
                 {
                     await BackUpAsync();
                     await WorkAsync();
                 }
 
-                await RecoverAsync($"newer-{disaster}.json", $"voids-{disaster}.json");
+                var purges = hasNewBackup && random.Next(2) == 0;
+                await RecoverAsync($"newer-{disaster}.json", $"voids-{disaster}.json", purges);
                 await RetryKeysAsync();
             }
 
@@ -158,7 +161,7 @@ public sealed class CarelessRestoreTests
             }
         }
 
-        private async Task RecoverAsync(string newerFile, string voidsFile)
+        private async Task RecoverAsync(string newerFile, string voidsFile, bool purges)
         {
             List<Issue> exported = random.Next(3) == 0 ? [.. _clusterIssues] : [];
             if (exported.Count > 0)
@@ -166,7 +169,14 @@ public sealed class CarelessRestoreTests
                 await RunAsync($"seq export-voids {voidsFile}");
             }
 
-            var retired = new Copy(await member.RetireAsync(), _clusterIssues);
+            if (purges)
+            {
+                await using var client = TestClient.Create(member.Http.ApiAddress);
+                await client.GetSequence(Invoices).ClosePeriodAsync("all", Token);
+                await RunAsync($"seq delete {Invoices} --purge --yes");
+            }
+
+            var retired = new Copy(await member.RetireAsync(), _clusterIssues, purges);
             if (random.Next(2) == 0)
             {
                 _retired.Add(retired);
@@ -182,12 +192,7 @@ public sealed class CarelessRestoreTests
             await member.StartMemberAsync();
             var rows = await ResumeAsync(source, exported.Count > 0 ? $"--voids {voidsFile}" : "", newerFile);
 
-            // A running cluster exports no deleted sequence, so its file is no evidence for the event.
-            var evidence = _backups
-                .Concat(_retired)
-                .SelectMany(copy => copy.Issues)
-                .Concat(rows)
-                .Concat(exported.Where(issue => issue.Sequence != Event));
+            var evidence = _backups.Concat(_retired).SelectMany(copy => copy.Issues).Concat(rows).Concat(exported);
             _known.IntersectWith(evidence);
             _documents.RemoveAll(issue => !_known.Contains(issue));
         }
@@ -197,7 +202,8 @@ public sealed class CarelessRestoreTests
         /// </summary>
         private async Task<Copy> RestoreAsync(string newerFile)
         {
-            foreach (var copy in _backups.Skip(random.Next(_backups.Count)).Concat(_retired))
+            var intact = _retired.Where(copy => !copy.IsPurged);
+            foreach (var copy in _backups.Skip(random.Next(_backups.Count)).Concat(intact))
             {
                 var command = _retired.Contains(copy)
                     ? $"cluster recover {copy.Path} --accept-data-loss"

@@ -132,8 +132,210 @@ public sealed class NewerDataTests
         var config = JsonNode.Parse(await File.ReadAllTextAsync(member.GetPath("ordo.json"), Token))!;
         config["access"] = new JsonObject { ["adminToken"] = OrdoToken.Generate() };
         await File.WriteAllTextAsync(member.GetPath("ordo.json"), config.ToJsonString(), Token);
-        var report = string.Join('\n', (await member.RestoreAsync($"{backup} --data protected")).AssertSuccess());
+        var restore = $"{backup} --data protected";
+        (await member.RestoreAsync(restore)).AssertFailedWithOneErrorLine(1, Refusal, "Stop that member");
+        Directory.Delete(await member.RetireAsync(), recursive: true);
+        var report = string.Join('\n', (await member.RestoreAsync(restore)).AssertSuccess());
         Assert.Contains("accept only the token", report, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Cluster_that_was_initialized_by_mistake_is_not_recommended_and_hides_no_numbers()
+    {
+        await using var member = await StartWithInvoicesAsync();
+        var backup = await member.BackUpAsync();
+        await VoidAsync(member, await NextAsync(member, "order-2"));
+        var recoverReal = $"cluster recover {await member.RetireAsync()} --accept-data-loss";
+        await member.InitializeAsync();
+        await RunAllAsync(member, "next stray");
+        var recoverMistaken = $"cluster recover {await member.RetireAsync()} --accept-data-loss";
+
+        (await member.RestoreAsync(backup)).AssertFailedWithOneErrorLine(1, "is newer", recoverReal);
+        (await member.RunAsync($"{recoverMistaken} --config ordo.json")).AssertFailedWithOneErrorLine(
+            1,
+            "by mistake",
+            recoverReal
+        );
+        (await member.RunAsync($"{recoverReal} --config ordo.json")).AssertFailedWithOneErrorLine(
+            1,
+            "by mistake. If the chosen directory has the real cluster, add --export-newer"
+        );
+        await RunAllAsync(member, $"{recoverReal} --config ordo.json --export-newer a.json --accept-key-conflicts");
+        await member.StartMemberAsync();
+        (await member.ResumeAsync(["inv,2026/10/1"], "--voids a.json --skip 0")).AssertSuccess();
+
+        Assert.Equal("2026/10/3", await NextAsync(member, "order-3"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Part(TestPart.Variants)]
+    public async Task Voids_and_last_numbers_outlast_a_trim_a_deletion_and_a_purge(bool exportsWhileRunning)
+    {
+        string[] names = ["trimmed", "deleted", "purged", "later"];
+        await using var member = await RetiringMember.StartAsync();
+        await using (var client = TestClient.Create(member.Http.ApiAddress))
+        {
+            // This void belongs to an earlier sequence of the name, and must not hit the later N-1.
+            await IssueAsync(await CreateAsync(client, "purged"), voids: true);
+            await client.GetSequence("purged").ClosePeriodAsync("all", Token);
+            await RunAllAsync(member, "seq delete purged --purge --yes", "next ids --count 3");
+            foreach (var name in names[..^1])
+            {
+                await IssueAsync(await CreateAsync(client, name), voids: false);
+            }
+
+            await member.BackUpAsync();
+            await IssueAsync(await CreateAsync(client, "later"), voids: false);
+            await IssueAsync(await CreateAsync(client, "unwanted"), voids: true);
+            await client.GetSequence("unwanted").ClosePeriodAsync("all", Token);
+            await client.GetSequence("ids").NextAsync(Token);
+            await client.GetSequence("ids").DeleteAsync(Token);
+            foreach (var sequence in names.Select(name => client.GetSequence(name)))
+            {
+                await IssueAsync(sequence, voids: true);
+                await IssueAsync(sequence, voids: false);
+                await sequence.ClosePeriodAsync("all", Token);
+                await sequence.TrimAsync("all", Token);
+            }
+
+            await client.GetSequence("deleted").DeleteAsync(Token);
+        }
+
+        await RunAllAsync(
+            member,
+            [.. names[2..].Append("unwanted").Select(name => $"seq delete {name} --purge --yes")]
+        );
+        if (exportsWhileRunning)
+        {
+            await RunAllAsync(member, "seq export-voids newer.json");
+            Directory.Delete(await member.RetireAsync(), recursive: true);
+            (await member.RestoreAsync("backups")).AssertSuccess();
+        }
+        else
+        {
+            await member.RetireAsync();
+            (await member.RestoreAsync("backups --export-newer newer.json")).AssertSuccess();
+        }
+
+        await member.StartMemberAsync();
+        var rows = names.Select(name => $"{name},N-1").Append("ids,3");
+        (await member.ResumeAsync(rows, "--voids newer.json --create-like purged")).AssertSuccess();
+
+        await using var restored = TestClient.Create(member.Http.ApiAddress);
+        Assert.Equal(5, await restored.GetSequence("ids").NextAsync(Token));
+        Assert.Null(await restored.GetSequence("unwanted").GetAsync(cancellationToken: Token));
+        foreach (var sequence in names.Select(name => restored.GetSequence(name)))
+        {
+            var voids = sequence.ListEntriesAsync(new RegisterFilter { Voided = true }, cancellationToken: Token);
+            Assert.Equal(
+                "N-2 jam",
+                await voids.Select(entry => $"{entry.Number} {entry.VoidReason}").SingleAsync(Token)
+            );
+            Assert.Equal("N-4", await IssueAsync(sequence, voids: false));
+        }
+
+        static async Task<ISequence> CreateAsync(OrdoClient client, string name)
+        {
+            await client.GetSequence(name).CreateAsync(new() { Format = "N-{id}" }, Token);
+            return client.GetSequence(name);
+        }
+
+        static async Task<string> IssueAsync(ISequence sequence, bool voids)
+        {
+            var issued = await sequence.NextNumberAsync(new DateOnly(2026, 10, 1), cancellationToken: Token);
+            if (voids)
+            {
+                await sequence.VoidNumberAsync(issued.Number, "jam", Token);
+            }
+
+            return issued.Number;
+        }
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Huge_IDs_are_exported_as_strings_and_an_exhausted_sequence_resumes_exhausted()
+    {
+        await using var member = await StartWithInvoicesAsync();
+        var backup = await member.BackUpAsync();
+        await RunAllAsync(
+            member,
+            $"seq create max --start {long.MaxValue}",
+            "next max",
+            "seq create big --start 9007199254740993",
+            "next big --count 4"
+        );
+        await member.RetireAsync();
+        (await member.RestoreAsync($"{backup} --export-newer newer.json")).AssertSuccess();
+        await member.StartMemberAsync();
+
+        var plan = (await member.ResumeAsync(["inv,2026/10/1"], "--voids newer.json --skip 100")).AssertSuccess();
+
+        var export = await File.ReadAllTextAsync(member.GetPath("newer.json"), Token);
+        Assert.Contains("\"start\": \"9007199254740993\"", export, StringComparison.Ordinal);
+        Assert.Contains("  big: raised to 9007199254740996, skips 100, continues at 9007199254741097", plan);
+        Assert.Contains($"  max: raised to {long.MaxValue}, skips 0, has no IDs left", plan);
+        Assert.Equal(["9007199254741097"], (await member.RunAsync("next big")).AssertSuccess());
+        (await member.RunAsync("next max")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "without exceeding");
+        (await member.ResumeAsync(["inv,2026/10/1", $"max,{long.MaxValue}"], "--skip 100")).AssertSuccess();
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Resume_names_the_remedy_for_a_format_that_the_backup_lacks()
+    {
+        await using var member = await StartWithInvoicesAsync();
+        await RunAllAsync(member, "next reused");
+        var backup = await member.BackUpAsync();
+        const string Update = "seq update inv --format R{yyyy}-{id} --from-period 2027";
+        await RunAllAsync(
+            member,
+            Update,
+            "next inv --date 2027-01-02",
+            "seq delete reused --purge --yes",
+            "seq create reused --format N-{id}",
+            "next reused --date 2027-01-02"
+        );
+        await member.RetireAsync();
+        (await member.RestoreAsync($"{backup} --export-newer newer.json")).AssertSuccess();
+        await member.StartMemberAsync();
+        string[] rows = ["inv,2026/10/1", "reused,N-1"];
+
+        var errors = string.Join('\n', (await member.ResumeAsync(rows, "--voids newer.json")).ErrorLines);
+
+        Assert.Contains("--format 'R{yyyy}-{id}' and --from-period 2027", errors, StringComparison.Ordinal);
+        Assert.Contains("'ordo seq delete reused --purge'", errors, StringComparison.Ordinal);
+        await RunAllAsync(member, Update, "seq delete reused --purge --yes");
+        (await member.ResumeAsync(rows, "--voids newer.json")).AssertSuccess();
+        (await member.ResumeAsync(rows, "--voids newer.json")).AssertSuccess();
+        Assert.Equal(["R2027-2"], (await member.RunAsync("next inv --date 2027-01-02")).AssertSuccess());
+        Assert.Equal(["N-2"], (await member.RunAsync("next reused --date 2027-01-02")).AssertSuccess());
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Up_creates_no_cluster_over_retired_data()
+    {
+        await using var member = await StartWithInvoicesAsync();
+        Directory.CreateDirectory(member.GetPath("local/retired"));
+        Directory.Move(await member.RetireAsync(), member.GetPath("local/retired/member-1"));
+
+        var result = await member.RunAsync(
+            $"up --data local --members 1 --base-port {MemberPorts.AllocateBasePort(1)}"
+        );
+
+        result.AssertFailedWithOneErrorLine(1, "retired/member-1", "ordo restore");
+    }
+
+    private static async Task RunAllAsync(RetiringMember member, params string[] commands)
+    {
+        foreach (var command in commands)
+        {
+            (await member.RunAsync(command)).AssertSuccess();
+        }
     }
 
     private static async Task<RetiringMember> StartWithInvoicesAsync()

@@ -28,6 +28,14 @@ internal sealed class RetiringMember(OrdoServeCluster cluster) : IAsyncDisposabl
         return cluster.WaitUntilReadyAsync(1);
     }
 
+    /// <summary>Starts the member without data, and creates an empty cluster.</summary>
+    public async Task InitializeAsync()
+    {
+        cluster.StartMember(1);
+        await cluster.InitializeAsync();
+        await cluster.WaitUntilReadyAsync(1);
+    }
+
     /// <summary>Takes a backup into the directory <c>backups</c>, and returns its manifest.</summary>
     public async Task<string> BackUpAsync()
     {

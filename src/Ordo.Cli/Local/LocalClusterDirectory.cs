@@ -1,3 +1,4 @@
+using Ordo.Cli.Backups;
 using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.Server.Access;
@@ -223,6 +224,15 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                         + "been started before. Put its ordo.json back in the parent of that directory."
                 );
             }
+        }
+
+        if (RetiredData.FindIn(Path.GetDirectoryName(path)!).FirstOrDefault(RetiredData.HasMemberData) is { } retired)
+        {
+            throw new CommandException(
+                $"Cannot create a new cluster, because it would repeat the numbers of the retired data in {retired}. "
+                    + "Run 'ordo restore' or 'ordo cluster recover' first. For a separate cluster, choose another "
+                    + "--data."
+            );
         }
 
         var options = ServerConfiguration.ReadFromEnvironment(cluster);

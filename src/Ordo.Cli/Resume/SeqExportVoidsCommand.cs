@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Ordo.Cli.Audit;
+using Ordo.Cli.Backups;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.StateMachine;
+using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Resume;
 
@@ -35,15 +39,17 @@ internal static class SeqExportVoidsCommand
             }
 
             var sequences = await ReadAsync(client);
+            sequences.AddRange(await ReadDiscardedAsync(client, sequences));
+            var sequenceCount = sequences.DistinctBy(sequence => sequence.Name).Count();
             Write(path, new VoidExport(sequences, ids: []));
             var voidCount = sequences.Sum(sequence => sequence.Voids!.Count);
             if (parsed.WantsJson)
             {
-                JsonOutput.Print(new JsonObject { ["sequenceCount"] = sequences.Count, ["voidCount"] = voidCount });
+                JsonOutput.Print(new JsonObject { ["sequenceCount"] = sequenceCount, ["voidCount"] = voidCount });
             }
             else
             {
-                Console.Out.WriteLine($"Wrote {path}. Sequences: {sequences.Count:N0}. Voids: {voidCount:N0}.");
+                Console.Out.WriteLine($"Wrote {path}. Sequences: {sequenceCount:N0}. Voids: {voidCount:N0}.");
             }
         });
         return command;
@@ -75,6 +81,32 @@ internal static class SeqExportVoidsCommand
         var counters = await RegisterCounters.ListAsync(client, details, CancellationToken.None);
         return ExportedSequence.From(details, counters, voids);
     }
+
+    private static async Task<List<ExportedSequence>> ReadDiscardedAsync(OrdoClient client, List<ExportedSequence> live)
+    {
+        try
+        {
+            var records = await AuditCommand
+                .ListRecordsAsync(client, new Proto.ListAuditRecordsRequest())
+                .Select(ToStoredRecord)
+                .Where(DiscardedNumbers.IsNeeded)
+                .ToListAsync();
+            return [.. DiscardedNumbers.Find(records, live, isInBackup: _ => false)];
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.Forbidden)
+        {
+            StandardError.WriteLine(
+                "The file lacks deleted sequences and trimmed voids, because you may not read the whole audit log."
+            );
+            return [];
+        }
+    }
+
+    private static AuditRecord ToStoredRecord(Proto.AuditRecord record) =>
+        new(record.Action, record.Name, [.. record.Details.Select(detail => (detail.Key, detail.Value))])
+        {
+            TimeMs = record.Time.ToDateTimeOffset().ToUnixTimeMilliseconds(),
+        };
 
     private static void Write(string path, VoidExport export)
     {

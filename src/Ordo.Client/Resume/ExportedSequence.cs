@@ -3,11 +3,15 @@ namespace Ordo.Client;
 /// <summary>What a <see cref="VoidExport"/> says about one sequence.</summary>
 /// <param name="Settings">How to create the sequence if the backup lacks it, or null if that is not known.</param>
 /// <param name="LastNumbers">The last number of each counter, whether or not it is void.</param>
+/// <param name="Deleted">True if the old cluster has deleted the sequence, so that the file does not create it.</param>
+/// <param name="Formats">All formats, oldest first, if there are several.</param>
 internal sealed record ExportedSequence(
     string Name,
     ExportedSettings? Settings = null,
     IReadOnlyList<string>? LastNumbers = null,
-    IReadOnlyList<ExportedVoid>? Voids = null
+    IReadOnlyList<ExportedVoid>? Voids = null,
+    bool? Deleted = null,
+    IReadOnlyList<ExportedFormat>? Formats = null
 )
 {
     /// <param name="sequence">The sequence, with its register if it has one.</param>
@@ -20,20 +24,52 @@ internal sealed record ExportedSequence(
     )
     {
         var hasPlainId = sequence.Format is null && sequence.LastId >= sequence.Start;
+        var formats = sequence.Register?.Formats.Select(entry => new ExportedFormat(entry.Format, entry.FromPeriod));
         return new ExportedSequence(
             sequence.Name,
             ExportedSettings.From(sequence, counters),
             hasPlainId ? [$"{sequence.LastId}"] : [.. counters.Select(counter => counter.LastNumber).OfType<string>()],
-            [.. voids.Select(ExportedVoid.From)]
+            [.. voids.Select(ExportedVoid.From)],
+            Formats: formats?.ToList() is { Count: > 1 } several ? several : null
         );
     }
+
+    /// <summary>Says what to do if the old cluster had another format for the name. Otherwise, returns null.</summary>
+    public string? DescribeOtherFormat(SequenceInfo existing)
+    {
+        var last = Formats is [.., var newest] ? newest.Format : Settings?.Format;
+        if ((Settings is null && Formats is null) || last == existing.Format)
+        {
+            return null;
+        }
+
+        if (Formats?.SkipWhile(entry => entry.Format != existing.Format).ElementAtOrDefault(1) is { } change)
+        {
+            return $"Its format was changed after the backup. Repeat that with 'ordo seq update {Name}', --format "
+                + $"'{change.Format}' and --from-period {change.FromPeriod}.";
+        }
+
+        var format = last is null ? "no format" : $"the format '{last}'";
+        var update = last is null || existing.Format is null ? "" : " If its format was changed, repeat that change.";
+        return $"The file of voids has a sequence of this name with {format}.{update} If that is another sequence, "
+            + $"remove it from the file. To keep it instead of the backup's, run 'ordo seq delete {Name} --purge'.";
+    }
 }
+
+/// <param name="FromPeriod">The first period of the format, or null for the first format.</param>
+internal sealed record ExportedFormat(string Format, string? FromPeriod = null);
 
 /// <param name="IssuedAt">
 /// When the old cluster issued the number, or null if that is not known. It tells the voided number from one that
 /// another cluster has issued with the same text.
 /// </param>
-internal sealed record ExportedVoid(string Number, string Reason, DateTimeOffset? IssuedAt = null)
+/// <param name="IssuedAfter">When its sequence was created, if only that time is known.</param>
+internal sealed record ExportedVoid(
+    string Number,
+    string Reason,
+    DateTimeOffset? IssuedAt = null,
+    DateTimeOffset? IssuedAfter = null
+)
 {
     public static ExportedVoid From(RegisterEntry entry) =>
         new(entry.Number, entry.VoidReason!, entry.Date is null ? null : entry.CreatedAt);

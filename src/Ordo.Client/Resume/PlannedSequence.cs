@@ -29,6 +29,9 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     /// <summary>The row with the highest number that consists only of digits, or else the last with a digit.</summary>
     public UsedNumber? SampleRow { get; private set; }
 
+    /// <summary>How many rows have a number.</summary>
+    public long NumberCount { get; private set; }
+
     public bool IsOmitted => FirstRow is null;
 
     public bool IsSuspended => existing is { Suspended: true };
@@ -86,8 +89,33 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     public bool NeedsChange =>
         Errors.Count == 0 && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0);
 
+    /// <summary>Whether the sequence would issue the highest number of a preview after the resume.</summary>
+    public bool WouldIssue(ResumeCounter counter) =>
+        counter.Ahead > 0
+        && !Counters.Any(own =>
+            own.Period == counter.Period && own.Series == counter.Series && own.HighestId >= counter.HighestId
+        );
+
+    /// <summary>The ID after the raise and the margin, for a sequence without a format. Null if none is left.</summary>
+    public long? GetNextId(long skip)
+    {
+        var step = existing?.Step ?? definition?.Step ?? 1;
+        var lastId = existing?.LastId ?? (definition?.Start ?? 1) - step;
+        var raise = Math.Max(0, Counters.FirstOrDefault()?.Ahead ?? 0);
+        var nextId = lastId + (((Int128)raise + skip + 1) * step);
+        return nextId <= long.MaxValue ? (long)nextId : null;
+    }
+
+    /// <summary>States that the numbers in use omit the sequence. An exhausted one has no IDs to skip.</summary>
+    public OmittedSequence ToOmitted(long? skip)
+    {
+        var isExhausted = !HasFormat && GetNextId(skip: 0) is null;
+        return (isExhausted ? 0 : skip) is { } count ? new() { Skip = count } : new();
+    }
+
     public void KeepSample(UsedNumber row)
     {
+        NumberCount++;
         var id = long.TryParse(row.Number, out var parsed) ? parsed : 0;
         if (id >= _sampleId && row.Number.AsSpan().ContainsAnyInRange('0', '9'))
         {

@@ -150,8 +150,17 @@ public sealed class ResumePlan
 
     private string DescribeOmitted(PlannedSequence sequence)
     {
-        var margin = sequence.HasFormat ? "" : $", skips {Options.Skip ?? 0:N0}";
-        return $"{sequence.Name}: last number {sequence.LastNumber ?? "none"}{margin}";
+        var last = sequence.Counters.LastOrDefault(counter => counter.Ahead > 0) is { } raised
+            ? $"{sequence.Name}: raised to {raised.Highest}"
+            : $"{sequence.Name}: last number {sequence.LastNumber ?? "none"}";
+        if (sequence.HasFormat)
+        {
+            return last;
+        }
+
+        var skip = sequence.ToOmitted(Options.Skip).Skip;
+        var next = sequence.GetNextId(skip) is { } id ? $"continues at {id}" : "has no IDs left";
+        return $"{last}, skips {skip:N0}, {next}";
     }
 
     private static void AppendList(

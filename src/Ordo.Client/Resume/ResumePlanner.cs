@@ -16,6 +16,8 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     /// <summary>Bounds the size of a request. A text that is cut to this length is still invalid.</summary>
     private const int MaxSentLength = 201;
 
+    private const char UnknownDigit = '?';
+
     private readonly Dictionary<string, PlannedSequence> _sequences = [];
     private readonly ILookup<string, ExportedSequence> _exported = options
         .Voids.SelectMany(export => export.Sequences)
@@ -44,7 +46,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         if (options.All)
         {
             var inUse = _exported.Where(group =>
-                group.Any(item => item.LastNumbers?.Count > 0 || item.Voids?.Count > 0)
+                group.Any(item => item.Deleted != true && (item.LastNumbers?.Count > 0 || item.Voids?.Count > 0))
             );
             foreach (var name in inUse.Select(group => group.Key).Where(name => !_sequences.ContainsKey(name)))
             {
@@ -68,6 +70,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         var named = all.Where(sequence => sequence is { IsOmitted: false, IsRejected: false, Errors.Count: 0 });
         await ResumeRun.ForEachAsync(named, CheckNamedAsync, stop).ConfigureAwait(false);
         RejectSimilarNames(all);
+        await CheckUnknownRowsAsync(all).ConfigureAwait(false);
         var cluster = await client.GetClusterAsync(stop).ConfigureAwait(false);
         var isSuspended = cluster.NewNamesSuspended || all.Exists(sequence => sequence.IsSuspended);
         if (options.All)
@@ -173,12 +176,25 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
     private async Task CheckExportedAsync(PlannedSequence sequence)
     {
-        var exported = _exported[sequence.Name].ToList();
-
-        // A void can have unknown digits, so it stands in for the last numbers only in a file without them.
-        var numbers = exported.SelectMany(item => item.LastNumbers ?? item.Voids?.Select(entry => entry.Number) ?? []);
-        await CheckExportedNumbersAsync(sequence, numbers).ConfigureAwait(false);
+        var exported = await SelectExportedAsync(sequence).ConfigureAwait(false);
         var voids = exported.SelectMany(item => item.Voids ?? []).DistinctBy(entry => entry.Number).ToList();
+
+        // A void with unknown digits cannot raise a counter. The run fails if no other number has reached it.
+        var completeVoids = voids.Select(entry => entry.Number).Where(number => !number.Contains(UnknownDigit));
+        var numbers = exported.SelectMany(item => item.LastNumbers ?? []).Concat(completeVoids);
+        await CheckExportedNumbersAsync(sequence, numbers).ConfigureAwait(false);
+        if (
+            sequence is { Errors.Count: > 0, Existing: { } existing }
+            && exported.Select(item => item.DescribeOtherFormat(existing)).OfType<string>().FirstOrDefault()
+                is { } cause
+        )
+        {
+            // The errors of the single numbers would advise correcting them.
+            sequence.Errors.Clear();
+            sequence.UnlistedErrorCount = 0;
+            sequence.Errors.Add(cause);
+        }
+
         if (voids.Count == 0 || sequence.IsDeleted || sequence.Errors.Count > 0)
         {
             return;
@@ -196,6 +212,28 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         {
             await PlanVoidsAsync(sequence, voids).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Leaves out a deleted sequence if its name has passed to one with other numbers.</summary>
+    private async Task<List<ExportedSequence>> SelectExportedAsync(PlannedSequence sequence)
+    {
+        var exported = _exported[sequence.Name].ToList();
+        var hasSuccessor = exported.Exists(item => item.Deleted != true);
+        foreach (
+            var deleted in exported.FindAll(item => hasSuccessor && item is { Deleted: true, LastNumbers.Count: > 0 })
+        )
+        {
+            var request = ToRequest([new UsedNumber(sequence.Name, deleted.LastNumbers![^1])]);
+            var isSuccessor =
+                sequence.Existing is not { } existing
+                || exported.TrueForAll(item => item.DescribeOtherFormat(existing) is null);
+            if (isSuccessor && (await PreviewAsync(sequence, request).ConfigureAwait(false)).RejectedNumbers.Count > 0)
+            {
+                exported.Remove(deleted);
+            }
+        }
+
+        return exported;
     }
 
     private async Task CheckExportedNumbersAsync(PlannedSequence sequence, IEnumerable<string> numbers)
@@ -265,6 +303,41 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
     }
 
+    /// <summary>A row with a misspelled name can hold the highest number of a sequence that has other rows.</summary>
+    private Task CheckUnknownRowsAsync(List<PlannedSequence> all)
+    {
+        var samples = GetSamples(all.Where(sequence => sequence is { IsMissing: true, Errors.Count: > 0 }));
+        var resuming = all.FindAll(sequence => sequence is { IsSuspended: true, IsOmitted: false, Errors.Count: 0 });
+        return ResumeRun.ForEachAsync(resuming, CheckAsync, stop);
+
+        async Task CheckAsync(PlannedSequence sequence)
+        {
+            foreach (var batch in samples.Chunk(ResumeRun.MaxNumbersPerRequest).TakeWhile(_ => sequence.NeedsChange))
+            {
+                var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
+                var rejected = preview.RejectedNumbers.Select(number => number.Index).ToHashSet();
+
+                // A name has two samples. With a format, any further row could be higher than both.
+                var suspect = preview.Counters.FirstOrDefault(sequence.WouldIssue) is { } match
+                    ? FindRow(batch, match)
+                    : batch
+                        .Where((_, index) => sequence.HasFormat && !rejected.Contains(index))
+                        .FirstOrDefault(row => _sequences[row.Sequence].NumberCount > 2);
+                if (suspect is not null)
+                {
+                    sequence.Errors.Add(DescribeSuspect("because", suspect));
+                }
+            }
+        }
+    }
+
+    private static UsedNumber FindRow(UsedNumber[] batch, ResumeCounter counter) =>
+        batch.First(row => row.Number?.TrimStart('0') == counter.Highest.TrimStart('0'));
+
+    private static string DescribeSuspect(string reason, UsedNumber row) =>
+        $"It stays suspended, {reason} {row.Number} of the unknown sequence '{row.Sequence}' could belong to it. "
+        + "Correct that name, or repeat the resume once that sequence exists.";
+
     private async Task CheckOmittedAsync(List<PlannedSequence> all, bool isSuspended)
     {
         // A sequence that has issued numbers should have rows, so even a name that will be created is suspect.
@@ -308,7 +381,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     /// <summary>The samples are rows of unknown names, which could be misspellings of the omitted sequence.</summary>
     private async Task CheckOmissionAsync(PlannedSequence sequence, List<UsedNumber> samples)
     {
-        await PreviewAsync(sequence, new() { Omitted = ResumeRun.ToOmitted(options.Skip) }).ConfigureAwait(false);
+        await PreviewAsync(sequence, new() { Omitted = sequence.ToOmitted(options.Skip) }).ConfigureAwait(false);
         foreach (var batch in samples.Chunk(ResumeRun.MaxNumbersPerRequest).TakeWhile(_ => sequence.NeedsChange))
         {
             var preview = await PreviewAsync(sequence, ToRequest(batch)).ConfigureAwait(false);
@@ -319,12 +392,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
                 { } match
             )
             {
-                var sample = batch.First(row => row.Number?.TrimStart('0') == match.Highest.TrimStart('0'));
-                sequence.Errors.Add(
-                    $"It stays suspended, because it has no row, and {sample.Number} of the unknown sequence "
-                        + $"'{sample.Sequence}' could belong to it. Correct that name, or repeat the resume once "
-                        + "that sequence exists."
-                );
+                sequence.Errors.Add(DescribeSuspect("because it has no row, and", FindRow(batch, match)));
             }
         }
     }
@@ -412,7 +480,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
 
     private void AddError(PlannedSequence sequence, UsedNumber? row, string message)
     {
-        if (sequence is { Definition: not null, Errors.Count: 0 })
+        if (sequence is { Definition: not null, IsOmitted: false, Errors.Count: 0 })
         {
             message += " The sequence is missing, and will not be created with these settings.";
         }

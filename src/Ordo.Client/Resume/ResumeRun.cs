@@ -47,8 +47,6 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             (item, _) => new ValueTask(action(item))
         );
 
-    public static OmittedSequence ToOmitted(long? skip) => skip is { } count ? new() { Skip = count } : new();
-
     public static IEnumerable<string> GetExportIds(ResumeOptions options) =>
         options.Voids.SelectMany(export => export.Ids);
 
@@ -179,7 +177,7 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
 
         if (sequence.IsOmitted)
         {
-            return (raises, new() { Name = sequence.Name, Omitted = ToOmitted(plan.Options.Skip) });
+            return (raises, new() { Name = sequence.Name, Omitted = sequence.ToOmitted(plan.Options.Skip) });
         }
 
         if (raises.Count == 0)
@@ -222,7 +220,15 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             await sequence.VoidNumberAsync(exported.Number, exported.Reason, stop).ConfigureAwait(false);
             Interlocked.Increment(ref _voidedCount);
         }
-        else if (lookup.State != VoidState.Done)
+        else if (lookup.State == VoidState.NotInRegister)
+        {
+            throw new OrdoRejectedException(
+                OrdoErrorCode.NotFound,
+                $"{exported.Number} cannot be voided again, because the register has no such number. Correct it in the "
+                    + "file of voids. Remove it from that file only if its ID was issued with another text."
+            );
+        }
+        else if (lookup.State == VoidState.Reissued)
         {
             report($"{sequence.Name}: {VoidLookup.DescribeReissued(exported)}");
         }

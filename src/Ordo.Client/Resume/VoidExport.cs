@@ -72,6 +72,7 @@ public sealed partial class VoidExport
             ClientLimits.CheckName(sequence.Name);
             RejectNullItems(sequence.LastNumbers ?? []);
             RejectNullItems(sequence.Voids ?? []);
+            RejectNullItems(sequence.Formats ?? []);
             _ = sequence.Settings?.ToOptions();
         }
 
@@ -94,6 +95,7 @@ public sealed partial class VoidExport
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
         UseStringEnumConverter = true,
+        Converters = [typeof(SafeInt64Converter)],
         WriteIndented = true
     )]
     [JsonSerializable(typeof(Content))]

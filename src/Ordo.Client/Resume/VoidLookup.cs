@@ -18,7 +18,10 @@ internal sealed record VoidLookup(VoidState State, RegisterEntry? Entry = null)
                 .ListEntriesAsync(new RegisterFilter { Number = exported.Number }, cancellationToken: stop)
                 .SingleAsync(stop)
                 .ConfigureAwait(false);
-            var isSameIssue = exported.IssuedAt is { } issuedAt ? issuedAt == entry.CreatedAt : isSuspended;
+            var isOfEarlierSequence = entry.CreatedAt < exported.IssuedAfter;
+            var isSameIssue = exported.IssuedAt is { } issuedAt
+                ? issuedAt == entry.CreatedAt
+                : isSuspended && !isOfEarlierSequence;
             var state = entry.Kind switch
             {
                 NumberKind.Void => VoidState.Done,

@@ -14,14 +14,28 @@ internal static class ConsumersGuideSamples
         #endregion
     }
 
+    public sealed record Order(string Id, DateOnly Date, string? InvoiceNumber);
+
+    public interface IShopDatabase
+    {
+        Task<Order> GetOrderAsync(string id);
+
+        Task SaveInvoiceAsync(string orderId, string number);
+    }
+
     #region Handler
-    public sealed class BillingHandler(IOrdoClient client, IHeldLock held) : ITopicMessageHandler
+    public sealed class BillingHandler(IOrdoClient client, IHeldLock held, IShopDatabase db) : ITopicMessageHandler
     {
         public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
         {
-            var bills = client.GetTopic("bills").WithFence(held.Fence);
-            var key = $"bill-{message.Text}"; // Each message is the ID of an order.
-            await bills.PublishAsync(message.Text, idempotencyKey: key, cancellationToken: cancellationToken);
+            var order = await db.GetOrderAsync(message.Text); // Each message is the ID of an order.
+            if (order.InvoiceNumber is null)
+            {
+                var invoices = client.GetSequence("invoices").WithFence(held.Fence);
+                var key = $"order-{order.Id}";
+                var invoice = await invoices.NextNumberAsync(order.Date, key, cancellationToken: cancellationToken);
+                await db.SaveInvoiceAsync(order.Id, invoice.Number);
+            }
         }
     }
     #endregion

@@ -123,8 +123,73 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
         Assert.Equal(["A/2026/4 jam", "B/2026/3 jam"], await ListVoidsAsync(client, "inv"));
     }
 
+    [Fact]
+    public async Task Void_beyond_the_last_numbers_raises_its_counter_or_keeps_its_sequence_suspended()
+    {
+        var dated = new CreateRegisterCommand("dated", "{yyyy}/{MM}/{id}", new PeriodRule(PeriodKind.Year));
+        var client = await StartAsync(_hosts, [.. Backup, dated]);
+        var export = await ReadAsync(
+            """
+            { "sequences": [
+              { "name": "inv", "lastNumbers": ["B/2026/1"], "voids": [{ "number": "B/2026/3", "reason": "jam" }] },
+              { "name": "dated", "lastNumbers": [], "voids": [{ "number": "2026/??/2", "reason": "jam" }] } ] }
+            """
+        );
+
+        var error = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            ResumeAsync(client, All with { Voids = [export] }, "ids,9", "inv,A/2026/3", "inv,B/2026/1")
+        );
+
+        Assert.Equal(["A/2026/4 jam", "B/2026/3 jam"], await ListVoidsAsync(client, "inv"));
+        Assert.Equal("B/2026/4", await NextAsync(client, "B"));
+        Assert.Contains("2026/??/2 cannot be voided", error.Message, StringComparison.Ordinal);
+        Assert.True((await client.GetSequence("dated").GetAsync(cancellationToken: Token))!.Suspended);
+    }
+
+    [Theory]
+    [InlineData("inv", "inf,A/2026/7")]
+    [InlineData("inv", "inf,A/2026/1", "inf,A/2026/7", "inf,A/2026/2")]
+    [InlineData("ids", "idz,10")]
+    [InlineData(null, "inf,A/2026/2", "idz,9", "other,X-70")]
+    public async Task Unknown_name_keeps_a_sequence_suspended_that_would_issue_its_number(
+        string? blocked,
+        params string[] unknown
+    )
+    {
+        var client = await StartAsync(_hosts, Backup);
+
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            ResumeAsync(client, All, ["ids,9", "inv,A/2026/3", "inv,B/2026/1", .. unknown])
+        );
+
+        var sequences = await client.ListSequencesAsync(cancellationToken: Token).ToListAsync(Token);
+        Assert.Equal(blocked, sequences.SingleOrDefault(sequence => sequence.Suspended)?.Name);
+    }
+
+    [Fact]
+    public async Task Void_of_a_later_sequence_of_the_name_spares_the_number_in_the_backup()
+    {
+        var client = await StartAsync(_hosts, Backup);
+        var export = await ReadAsync(
+            """
+            { "sequences": [
+              { "name": "inv", "voids": [
+                { "number": "B/2026/1", "reason": "jam", "issuedAfter": "2026-01-01T00:00:00Z" } ] },
+              { "name": "later", "lastNumbers": ["2"],
+                "settings": { "start": 1, "step": 1, "keyRetention": "01:00:00" } } ] }
+            """
+        );
+
+        var plan = await PlanAsync(client, All with { Voids = [export] }, "ids,9", "inv,A/2026/3", "inv,B/2026/1");
+
+        Assert.Contains("B/2026/1 is not voided", Assert.Single(plan.Warnings), StringComparison.Ordinal);
+        Assert.DoesNotContain("these settings", Assert.Single(plan.Errors), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("")]
+    [InlineData("""{ "sequences": [{ "name": "a", "settings": { "start": "x" } }] }""")]
+    [InlineData("""{ "sequences": [{ "name": "a", "settings": { "start": true } }] }""")]
     [InlineData("null")]
     [InlineData("inv,A/2026/4")]
     [InlineData("""{ "sequences": [{ "name": "inv" }""")]

@@ -88,6 +88,37 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
     }
 
+    [Theory]
+    [InlineData("reference", "2026-12-28", "A", 1, "r2")]
+    [InlineData("series", "2026-12-28", "B", 1, "r1")]
+    [InlineData("count", "2026-12-28", "A", 2, "r1")]
+    [InlineData("date", "2026-12-29", "A", 1, "r1")]
+    public async Task Reused_key_names_the_field_that_differs(
+        string field,
+        string date,
+        string series,
+        int count,
+        string reference
+    )
+    {
+        await _api.PutAsync($"/v1/sequences/{field}", """{"format":"{series}/{id}"}""");
+        await PostNextNumberAsync(
+            """{"date":"2026-12-28","series":"A","reference":"r1","idempotencyKey":"k"}""",
+            field
+        );
+
+        var response = await PostNextNumberAsync(
+            $$"""
+            {"date":"{{date}}","series":"{{series}}","count":{{count}},"reference":"{{reference}}","idempotencyKey":"k"}
+            """,
+            field
+        );
+
+        var detail = (string)response.BodyJson["detail"]!;
+        Assert.Contains($"has another {field}", detail, StringComparison.Ordinal);
+        Assert.Equal(field == "date", detail.Contains("with the date", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Voided_number_is_listed_with_its_reason()
     {

@@ -42,7 +42,12 @@ internal sealed class NewerDataOptions
         var diverged = newer.Find(item => item.Comparison.Relation == StateRelation.Diverged);
         if (diverged is not null && !parsed.GetValue(_acceptKeyConflicts))
         {
-            throw Refuse(diverged, source);
+            // A cluster that was initialized by mistake must not hide the newer data of the real one.
+            var continuation =
+                diverged.Comparison.IsUnrelated && path is null
+                    ? newer.Find(item => item.Comparison.Relation == StateRelation.Newer)
+                    : null;
+            throw Refuse(continuation ?? diverged, source);
         }
 
         if (path is null)
@@ -51,7 +56,8 @@ internal sealed class NewerDataOptions
         }
 
         var sequences = newer.SelectMany(item =>
-            item.State.Sequences.Where(sequence => item.Comparison.Names?.Contains(sequence.Name) != false)
+            item.State.Sequences.Concat(DiscardedNumbers.Find(item.State, source.State))
+                .Where(sequence => item.Comparison.Names?.Contains(sequence.Name) != false)
         );
         var ids = newer.ConvertAll(item => $"{item.State.Summary.ClusterId}@{item.State.Summary.Position}");
         Write(path, new VoidExport([.. sequences], ids));
@@ -96,15 +102,26 @@ internal sealed class NewerDataOptions
 
     private static CommandException Refuse(NewerState newer, RestoreSource source)
     {
-        var (path, isBackup, summary, _) = newer.State;
+        var (path, isBackup, summary, _, _) = newer.State;
         var chosen = source.Backup is null ? "the chosen directory" : "this backup";
         var command = isBackup
             ? ShellCommand.Mention($"ordo restore {path}")
             : ShellCommand.Mention($"ordo cluster recover {path} --accept-data-loss");
         var keep = $"To keep that state, run {command} with the same --config or --data.";
         var export = "add --export-newer FILE, which saves the newer numbers and voids for the resume.";
+        var unrelated =
+            $"'{path}' holds another cluster, {summary.ClusterId}, which seems to share no history with {chosen}. "
+            + "One of the two may have been initialized by mistake.";
         var problem = newer.Comparison.Relation switch
         {
+            StateRelation.Ahead when newer.Comparison.IsUnrelated => $"{unrelated} That cluster is older, and has "
+                + $"higher numbers of '{newer.Comparison.Names!.Min()}'. {keep} Only if {chosen} has the real "
+                + $"cluster, {export}",
+            StateRelation.Diverged when newer.Comparison.IsUnrelated => $"{unrelated} If {chosen} has the real "
+                + "cluster, add --export-newer FILE and --accept-key-conflicts. Then check the documents that got "
+                + "their numbers from the other one, because older documents and idempotency keys can have the same "
+                + $"numbers. Only if the other cluster is the real one, run {command} with the same --config "
+                + "or --data.",
             StateRelation.Newer => $"'{path}' is newer than {chosen}. {keep} To go back all the same, {export}",
             StateRelation.Ahead => $"'{path}' has newer numbers of '{newer.Comparison.Names!.Min()}' than {chosen}. "
                 + $"To continue, {export}",

@@ -8,7 +8,14 @@ namespace Ordo.Cli.Backups;
 
 /// <summary>A readable state that exists besides the source of a restore.</summary>
 /// <param name="Path">A member's data directory, or the manifest of a backup.</param>
-internal sealed record OtherState(string Path, bool IsBackup, StateSummary Summary, List<ExportedSequence> Sequences);
+/// <param name="Records">The audit records that <see cref="DiscardedNumbers"/> needs.</param>
+internal sealed record OtherState(
+    string Path,
+    bool IsBackup,
+    StateSummary Summary,
+    List<ExportedSequence> Sequences,
+    List<AuditRecord> Records
+);
 
 /// <summary>Reads the retired data and the later backups that a restore can see.</summary>
 /// <remarks>
@@ -27,8 +34,7 @@ internal sealed class OtherStates
     public List<string> Notes { get; } = [];
 
     /// <param name="sourcePath">The backup or the directory that is restored.</param>
-    /// <exception cref="DirectoryLockedException">A member still runs in retired data.</exception>
-    /// <exception cref="IOException">The disk has no space to read a state.</exception>
+    /// <exception cref="IOException">An old member still runs, or the disk has no space to read a state.</exception>
     public static OtherStates Read(PendingRestore restore, RestoreTarget target, string sourcePath)
     {
         var states = new OtherStates(restore);
@@ -90,7 +96,8 @@ internal sealed class OtherStates
                     path,
                     source.Backup is not null,
                     StateSummary.Of(source),
-                    StateExport.Read(source.State)
+                    StateExport.Read(source.State),
+                    [.. StoredAuditLog.Read(source.State).Where(DiscardedNumbers.IsNeeded)]
                 );
             })
         );
@@ -109,9 +116,13 @@ internal sealed class OtherStates
                 failure
             );
         }
-        catch (DirectoryLockedException) when (!RetiredData.IsRetired(path))
+        catch (DirectoryLockedException failure)
         {
-            Notes.Add($"A member is running in {path}, so its data was not compared. Disable it before you resume.");
+            throw new IOException(
+                $"A member is still running in '{path}', and its data may be newer. Stop that member, and repeat the "
+                    + "command.",
+                failure
+            );
         }
         catch (FormatTooOldException)
         {
@@ -140,7 +151,7 @@ internal sealed class OtherStates
             is IOException
                 or UnauthorizedAccessException
                 or InvalidDataException
-                or (StorageException and not DirectoryLockedException)
+                or StorageException
                 or StateCorruptException
                 or SnapshotFormatException
                 or HistoryReadException

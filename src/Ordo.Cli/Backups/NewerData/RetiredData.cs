@@ -19,9 +19,11 @@ internal static class RetiredData
     public static IEnumerable<string> FindNear(string dataDirectory)
     {
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
-        var neighbors = ListDirectories(path).Concat(ListDirectories(Path.GetDirectoryName(path) ?? path));
-        return neighbors.Where(IsRetired).SelectMany(WithNestedData);
+        return FindIn(path).Concat(FindIn(Path.GetDirectoryName(path) ?? path));
     }
+
+    public static IEnumerable<string> FindIn(string directory) =>
+        ListDirectories(directory).Where(IsRetired).SelectMany(WithNestedData);
 
     /// <summary>Whether a member has run in a directory, even if its files are damaged.</summary>
     /// <exception cref="IOException">The directory cannot be listed.</exception>

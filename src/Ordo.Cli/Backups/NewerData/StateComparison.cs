@@ -22,6 +22,9 @@ internal enum StateRelation
 /// <param name="Names">The sequences of the other state that a resume needs, or null for all.</param>
 internal sealed record StateComparison(StateRelation Relation, IReadOnlySet<string>? Names = null)
 {
+    /// <summary>Whether no restore links the two clusters, so that one may have been initialized by mistake.</summary>
+    public bool IsUnrelated { get; private init; }
+
     /// <remarks>
     /// The logs of two clusters cannot be compared, but their audit logs show which restores they share.
     /// </remarks>
@@ -45,7 +48,7 @@ internal sealed record StateComparison(StateRelation Relation, IReadOnlySet<stri
         if (sourceRestores.Count == 0 && otherRestores.Count == 0 && other.Time <= source.Time)
         {
             // The two were initialized separately, and the other one had stopped before the backup.
-            return new(StateRelation.Harmless);
+            return WithNames(namesAhead) with { IsUnrelated = true };
         }
 
         if (!other.MayHaveIssued && otherRestores.Count <= 1)
@@ -56,7 +59,10 @@ internal sealed record StateComparison(StateRelation Relation, IReadOnlySet<stri
 
         var continuesSource =
             sourceRestores.Count == 0 && otherRestores is [var first, ..] && source.Time <= first.BackupTime;
-        return new(continuesSource ? StateRelation.Newer : StateRelation.Diverged);
+        return new(continuesSource ? StateRelation.Newer : StateRelation.Diverged)
+        {
+            IsUnrelated = other.Restores.Count == 0,
+        };
     }
 
     private static StateComparison WithNames(HashSet<string> namesAhead) =>

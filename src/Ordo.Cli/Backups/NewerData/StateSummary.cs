@@ -20,8 +20,6 @@ internal sealed record StateSummary(
     bool MayHaveIssued
 )
 {
-    private const int AuditPageSize = 1000;
-
     public static StateSummary Of(RestoreSource source)
     {
         var state = source.State;
@@ -54,7 +52,7 @@ internal sealed record StateSummary(
             }
         }
 
-        var restores = ReadRestores(state);
+        var restores = StoredAuditLog.Read(state, "cluster.restore").Select(ToRestore).ToList();
         var lastChange = restores
             .Select(restore => restore.Time)
             .Append(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs))
@@ -68,8 +66,10 @@ internal sealed record StateSummary(
             sequences.Select(sequence => sequence.Name).Concat(deletedNames).ToHashSet(),
             state.Sequences.AreNewNamesSuspended,
             MayHaveIssued: sequences.Exists(sequence => !sequence.IsSuspended && usedNames.Contains(sequence.Name))
-                || (deletedNames.Count > 0 && !state.Sequences.AreNewNamesSuspended)
+                || (!state.Sequences.AreNewNamesSuspended && HasDeletedAny())
         );
+
+        bool HasDeletedAny() => deletedNames.Count > 0 || StoredAuditLog.Read(state, "sequence.purge").Any();
     }
 
     /// <summary>Returns the sequences that have a counter which is lower in another state, or missing there.</summary>
@@ -80,23 +80,9 @@ internal sealed record StateSummary(
                 .Select(pair => pair.Key.Name),
         ];
 
-    private static List<Restore> ReadRestores(OrdoState state)
-    {
-        List<Restore> restores = [];
-        long? after = null;
-        do
-        {
-            var query = new AuditQuery(ActionPrefix: "cluster.restore", After: after);
-            var page = state.Audit.ReadPage(Principal.System, query, AuditPageSize)!;
-            restores.AddRange(page.Records.Select(ToRestore));
-            after = page.NextAfter;
-        } while (after is not null);
-        return restores;
-    }
-
     private static Restore ToRestore(AuditRecord record)
     {
-        var text = record.Details.FirstOrDefault(detail => detail.Name == "backupTime").Value;
+        var text = record.FindDetail("backupTime");
         return new Restore(
             DateTimeOffset.FromUnixTimeMilliseconds(record.TimeMs),
             DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var backupTime) ? backupTime : null

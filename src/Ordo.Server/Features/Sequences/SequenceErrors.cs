@@ -96,6 +96,9 @@ internal static class SequenceErrors
         {
             NextIdsCommand next =>
                 $"The sequence '{name}' cannot issue {FormatIdCount(next.Count)} without exceeding {long.MaxValue}.",
+            ResumeSequenceCommand { Evidence: ResumeEvidence.Omitted(var skip) } =>
+                $"Skipping {skip:N0} IDs of '{name}' would exceed {long.MaxValue}. Skip fewer, or add its highest ID "
+                    + "to the numbers in use.",
             _ when RaisesCounter(command) =>
                 $"The next ID of '{name}' would exceed {long.MaxValue}. Check the numbers in the request.",
             _ => $"'{name}' cannot issue that many numbers for this document date. The last number would exceed the "

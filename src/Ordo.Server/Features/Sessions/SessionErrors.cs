@@ -37,7 +37,7 @@ internal static class SessionErrors
                     + "Send this request in a new session."
             ),
             CommandStatus.IdempotencyKeyReused when result.Payload is IssuedIds { Template: { } template } ids =>
-                KeyOfDocument(template.Format(ids.FirstId), template.DocumentDateText),
+                KeyOfDocument(ids, template, command as IssueNumbersCommand),
 
             // This result is from feature level 1. It does not say whether its number is void, so do not name it.
             CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } => new(
@@ -59,14 +59,29 @@ internal static class SessionErrors
             _ => null,
         };
 
-    private static OperationError KeyOfDocument(string number, string date) =>
-        new(
+    private static OperationError KeyOfDocument(IssuedIds ids, NumberTemplate template, IssueNumbersCommand? request)
+    {
+        var (number, date) = (template.Format(ids.FirstId), template.DocumentDateText);
+        var count = ids.LastId - ids.FirstId + 1;
+
+        // The result lacks the stored reference. It must be the cause if everything else is the same.
+        var (difference, original) = request switch
+        {
+            null => ("date, series, count or reference", "the same values"),
+            _ when request.Series != template.Series => ("series", "its original series"),
+            _ when request.Count != count => ("count", $"the count {count}"),
+            _ when request.DocumentDate == template.DocumentDate => ("reference", "its original reference"),
+            { Reference: null } => ("date", $"the date {date}"),
+            _ => ("date, and possibly another reference", $"the date {date} and its original reference"),
+        };
+        return new(
             OrdoErrorCode.KeyReused,
-            $"This idempotency key belongs to {number}, dated {date}, but the request has another date, series, "
-                + $"count or reference. For the same document, repeat the original request with the date {date}. "
-                + "Only another document needs a new key."
+            $"This idempotency key belongs to {number}, dated {date}, but the request has another {difference}. For "
+                + $"the same document, repeat the original request with {original}. Only another document needs a "
+                + "new key."
         )
         {
             StoredDocument = (number, date),
         };
+    }
 }

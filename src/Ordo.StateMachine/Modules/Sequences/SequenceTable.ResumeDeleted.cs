@@ -23,7 +23,7 @@ internal sealed partial class SequenceTable
         var row = SequenceState.Create(command.Name, nextId, step: 1, IdempotencyKeyRules.DefaultRetentionMs);
         if (
             command.Evidence is ResumeEvidence.UsedNumbers used
-            && FindHighestId(row, used.Numbers, preview.RejectedNumbers) is { } id
+            && FindHighestId(row, used.Numbers, mayExhaust: false, preview.RejectedNumbers) is { } id
         )
         {
             var last = nextId > 0 ? $"{row.LastId}" : null;

@@ -78,7 +78,7 @@ internal sealed partial class SequenceTable
         }
 
         var row = sequence.Row;
-        return SkipPastIds(row, [afterNumber], out var raised)
+        return SkipPastIds(row, [afterNumber], mayExhaust: false, out var raised)
             ?? CommandResult.Ok(
                 new AdvancedSequence(
                     row.NextId.ToString(CultureInfo.InvariantCulture),
@@ -113,7 +113,7 @@ internal sealed partial class SequenceTable
         {
             numbering.PreviewUsedNumbers(used.Numbers, earlierSeries, preview);
         }
-        else if (FindHighestId(row, used.Numbers, preview.RejectedNumbers) is { } id)
+        else if (FindHighestId(row, used.Numbers, mayExhaust: true, preview.RejectedNumbers) is { } id)
         {
             var last = sequence.HasIssuedNumbers ? $"{row.LastId}" : null;
             var ahead = long.CreateSaturating(((Int128)id - row.LastId) / row.Step);
@@ -134,7 +134,7 @@ internal sealed partial class SequenceTable
         var sequence = Find(command.Name)!;
         var result = sequence.Numbering is { } numbering
             ? numbering.Advance(command.AfterNumber, command.Reason, context)
-            : RecordUsedIds(sequence, [command.AfterNumber]);
+            : RecordUsedIds(sequence, [command.AfterNumber], mayExhaust: false);
         return result.Status == CommandStatus.Ok ? result with { Payload = preview.Payload } : result;
     }
 
@@ -149,7 +149,7 @@ internal sealed partial class SequenceTable
         {
             ResumeEvidence.UsedNumbers used => sequence.Numbering is { } numbering
                 ? numbering.RecordUsedNumbers(used.Numbers, sequence.Row.IsSuspended ? BackupTimeMs : null, context)
-                : RecordUsedIds(sequence, used.Numbers),
+                : RecordUsedIds(sequence, used.Numbers, mayExhaust: true),
             _ => CheckStatement(sequence, command.Evidence, out var raised) ?? Raise(sequence, raised),
         };
         var hasMore = command.Evidence is ResumeEvidence.UsedNumbers { HasMore: true };
@@ -214,25 +214,35 @@ internal sealed partial class SequenceTable
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 
-    private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers) =>
-        SkipPastIds(sequence.Row, numbers, out var raised) ?? Raise(sequence, raised);
+    private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers, bool mayExhaust) =>
+        SkipPastIds(sequence.Row, numbers, mayExhaust, out var raised) ?? Raise(sequence, raised);
 
     /// <summary>
     /// Computes the row of a sequence without a format that continues after the highest of the given IDs. Returns the
     /// rejection of the first invalid ID, or null if all are valid.
     /// </summary>
-    private CommandResult? SkipPastIds(in SequenceState row, IReadOnlyList<string> numbers, out SequenceState raised)
+    private CommandResult? SkipPastIds(
+        in SequenceState row,
+        IReadOnlyList<string> numbers,
+        bool mayExhaust,
+        out SequenceState raised
+    )
     {
         List<NumberRejection> rejections = [];
-        row.TrySkipPastId(FindHighestId(row, numbers, rejections) ?? row.LastId, out raised);
+        TrySkipPastId(row, FindHighestId(row, numbers, mayExhaust, rejections) ?? row.LastId, mayExhaust, out raised);
         return rejections is [var first, ..] ? first.Result : null;
     }
 
     /// <summary>
     /// Returns the highest valid ID among the numbers, or null if there is none. A number is added to the rejections if
-    /// it is not an ID, or if it is so high that the sequence could not continue after it.
+    /// it is not an ID, or if <see cref="TrySkipPastId"/> rejects it.
     /// </summary>
-    private long? FindHighestId(in SequenceState row, IReadOnlyList<string> numbers, List<NumberRejection> rejections)
+    private long? FindHighestId(
+        in SequenceState row,
+        IReadOnlyList<string> numbers,
+        bool mayExhaust,
+        List<NumberRejection> rejections
+    )
     {
         services.Work.CountScan(numbers.Count);
         long? highestId = null;
@@ -244,7 +254,7 @@ internal sealed partial class SequenceTable
                 var number = new UnrecognizedNumber(text, Format: "");
                 rejections.Add(new(index, CommandResult.FromStatus(CommandStatus.InvalidNumber, number)));
             }
-            else if (!row.TrySkipPastId(id, out _))
+            else if (!TrySkipPastId(row, id, mayExhaust, out _))
             {
                 rejections.Add(new(index, CommandResult.FromStatus(CommandStatus.SequenceExhausted)));
             }
@@ -255,6 +265,28 @@ internal sealed partial class SequenceTable
         }
 
         return highestId;
+    }
+
+    /// <summary>Returns false if the sequence could not continue after the ID, unless that is accepted.</summary>
+    /// <remarks>
+    /// A sequence can have issued its final ID after the backup, which a resume accepts from feature level 2. Far from
+    /// the end of the IDs, such a number is a mistake that would make the sequence unusable.
+    /// </remarks>
+    private bool TrySkipPastId(in SequenceState row, long id, bool mayExhaust, out SequenceState raised)
+    {
+        if (row.TrySkipPastId(id, out raised))
+        {
+            return true;
+        }
+
+        var steps = ((Int128)id - row.LastId) / row.Step;
+        if (!mayExhaust || steps > RegisterRules.MaxNumbersPerRange || !services.HasFeatureLevel(FeatureLevel.Second))
+        {
+            return false;
+        }
+
+        raised = row with { LastId = (long)(row.LastId + (steps * row.Step)) };
+        return true;
     }
 
     private static CommandResult Raise(Sequence sequence, in SequenceState raised)
