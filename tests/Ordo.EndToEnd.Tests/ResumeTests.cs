@@ -137,6 +137,26 @@ public sealed class ResumeTests
     }
 
     [Fact]
+    public async Task Number_in_another_column_stops_a_resume_only_if_it_could_repeat()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "bills", "--format", "R{yy}-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "bills", "--date", "2025-12-31");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "void", "bills", "R25-1", "--reason", "Jam");
+        await cluster.RunOrdoAndGetOutputAsync("next", "bills", "--date", "2026-12-31");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        string[] rows = ["number,related", "R26-1,R25-1", "R26-2,R26-3"];
+
+        var stopped = await member.ResumeAsync(rows, "--sequence", "bills");
+        Assert.Equal(1, stopped.ExitCode);
+        (await member.ResumeAsync([.. rows, "R26-3,"], "--sequence", "bills")).AssertSuccess();
+
+        Assert.Equal(["R26-4"], await cluster.RunOrdoAndGetOutputAsync("next", "bills", "--date", "2026-12-31"));
+    }
+
+    [Fact]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

@@ -21,25 +21,25 @@ internal static class NumberFileInput
     /// <exception cref="CommandException">The file cannot be read. The message names it.</exception>
     public static IEnumerable<NumberRow> Read(string path, Func<Stream, IEnumerable<NumberRow>> read)
     {
-        using var input = path == StandardInput ? Console.OpenStandardInput() : Try(() => File.OpenRead(path));
+        using var input = path == StandardInput ? Console.OpenStandardInput() : Try(path, () => File.OpenRead(path));
         using var rows = read(input).WithProgress().GetEnumerator();
-        while (Try(rows.MoveNext))
+        while (Try(path, rows.MoveNext))
         {
             yield return rows.Current;
         }
+    }
 
-        T Try<T>(Func<T> action)
+    /// <summary>Runs a step that can find the file unreadable, and names the file in its error.</summary>
+    public static T Try<T>(string path, Func<T> action)
+    {
+        try
         {
-            try
-            {
-                return action();
-            }
-            catch (Exception failure)
-                when (failure is IOException or UnauthorizedAccessException or NumberFileException)
-            {
-                var name = path == StandardInput ? "Standard input" : $"'{path}'";
-                throw new CommandException($"{name} cannot be read: {failure.Message}");
-            }
+            return action();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or NumberFileException)
+        {
+            var name = path == StandardInput ? "Standard input" : $"'{path}'";
+            throw new CommandException($"{name} cannot be read: {failure.Message}");
         }
     }
 }

@@ -102,7 +102,7 @@ internal static class SeqCheckCommand
             }
         }
 
-        return reconciliation.Finish();
+        return NumberFileInput.Try(path, reconciliation.Finish);
 
         IAsyncEnumerable<Proto.ListEntriesResponse> ListAsync(Proto.ListEntriesRequest list) =>
             client.StreamInvoker.ReadAsync(member => member.Registers.ListEntries(list), CancellationToken.None);

@@ -14,6 +14,9 @@ namespace Ordo.Cli.Resume;
 /// </remarks>
 internal sealed class ResumeInput(string[] paths, NumberFileOptions options)
 {
+    /// <summary>It is complete once all files have been read.</summary>
+    public StrayNumberCheck StrayNumbers { get; } = new(options.Shapes);
+
     /// <summary>Lists the formats of the sequences, by which the reader finds the columns.</summary>
     /// <param name="sequence">The sequence of the files that have no column for it, or null.</param>
     /// <param name="definition">The settings of that sequence if it is missing, or null.</param>
@@ -62,17 +65,12 @@ internal sealed class ResumeInput(string[] paths, NumberFileOptions options)
         var hasNumbers = false;
         foreach (var path in paths)
         {
-            var reader = new NumberFileReader(options);
             var fileName = paths.Length > 1 ? path : null;
+            var reader = new NumberFileReader(options, row => StrayNumbers.Add(ToUsedNumber(row, fileName)));
             foreach (var row in NumberFileInput.Read(path, reader.Read))
             {
                 hasNumbers |= options.Sequence is null || row.Sequence == options.Sequence;
-                yield return new UsedNumber(row.Sequence, row.Number)
-                {
-                    Line = row.Line,
-                    FileName = fileName,
-                    MayBeCutOff = !row.HasLineBreak,
-                };
+                yield return ToUsedNumber(row, fileName);
             }
 
             reader.Notes.ForEach(note => StandardError.WriteLine(fileName is null ? note : $"'{fileName}': {note}"));
@@ -93,4 +91,12 @@ internal sealed class ResumeInput(string[] paths, NumberFileOptions options)
             ? $"{row.Location} has an invalid number and no line break, so the file seems cut off. Nothing was "
                 + "changed. Export the numbers again, with a final line break."
             : null;
+
+    private static UsedNumber ToUsedNumber(NumberRow row, string? fileName) =>
+        new(row.Sequence, row.Number)
+        {
+            Line = row.Line,
+            FileName = fileName,
+            MayBeCutOff = !row.HasLineBreak,
+        };
 }

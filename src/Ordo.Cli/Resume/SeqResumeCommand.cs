@@ -184,6 +184,7 @@ internal static partial class SeqResumeCommand
         var damage = ResumeInput.FindDamage(plan);
         if (damage is null)
         {
+            await input.StrayNumbers.VerifyAsync(client, plan);
             report.WriteLine(plan);
         }
 

@@ -97,6 +97,29 @@ public sealed class RegisterReconciliationTests
         Assert.Equal(!distinct, result.Notes.Any(note => note.Contains("--distinct", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("Date,Reference", "", true)]
+    [InlineData("Date,Reference", "Reference", false)]
+    [InlineData("Date,number", "", false)]
+    public void Column_without_any_entry_must_be_confirmed(string header, string column, bool isRejected)
+    {
+        var reconciliation = new RegisterReconciliation(Register, new() { Name = "bills", Column = column });
+        using var file = new MemoryStream(Encoding.UTF8.GetBytes($"{header}\nx,2026-07-900\n"));
+        Assert.Single(reconciliation.AddFile(file));
+        reconciliation.Compare(CreateEntry(1));
+
+        if (isRejected)
+        {
+            Assert.Equal(["Date", "Reference"], Assert.Throws<NumberFileException>(reconciliation.Finish).Columns);
+        }
+        else
+        {
+            Assert.Contains(reconciliation.Finish().Notes, note =>
+                note.Contains("right file", StringComparison.Ordinal)
+            );
+        }
+    }
+
     [Fact]
     public void Letter_case_does_not_make_another_number()
     {

@@ -50,7 +50,7 @@ internal sealed class NumberFileTarget : FuzzTarget
         try
         {
             using var stream = new MemoryStream(file);
-            return [.. new NumberFileReader(options).Read(stream)];
+            return [.. new NumberFileReader(options, onStrayNumber: _ => { }).Read(stream)];
         }
         catch (NumberFileException)
         {

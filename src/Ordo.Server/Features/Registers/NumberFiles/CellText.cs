@@ -9,6 +9,11 @@ internal static partial class CellText
     private const RegexOptions Options =
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
+    private const string DatePattern = "([0-9]{4}[-./][0-9]{2}[-./][0-9]{2}|[0-9]{1,2}[-./][0-9]{1,2}[-./][0-9]{4})";
+
+    private const string TotalPattern =
+        "((grand |sub-?)?(totaa?l[esit]?|sum(m[ae]|a)?|somm?[ae])|gesamt(summe)?|razem|celkem|итого|合[计計])";
+
     /// <summary>Removes white space, and the byte order mark that starts each of several joined files.</summary>
     public static string Trim(string cell) =>
         cell is ['\uFEFF', .. var rest] ? rest.Trim().Trim('"').Trim() : cell.Trim();
@@ -45,15 +50,30 @@ internal static partial class CellText
     public static bool IsSentence(string cell) => Words().IsMatch(cell) && !Separator().IsMatch(cell);
 
     /// <summary>Whether a cell is what a database's shell prints below its result.</summary>
-    public static bool IsRowCount(string cell) => RowCount().IsMatch(cell);
+    public static bool IsShellFooter(string cell) => ShellFooter().IsMatch(cell);
 
+    /// <summary>Whether a cell is the error message of a program.</summary>
+    public static bool IsFailure(string cell) =>
+        cell.Contains(": ", StringComparison.Ordinal) && Failure().IsMatch(cell);
+
+    /// <summary>Whether a cell has no other word than "total", as in <c>Total (9)</c>.</summary>
     public static bool IsTotal(string cell) => Total().IsMatch(cell);
+
+    public static bool StartsWithTotal(string cell) => TotalPrefix().IsMatch(cell);
+
+    /// <summary>Whether a cell is an integer and a word, as in <c>9 invoices</c>.</summary>
+    public static bool IsCount(string cell) => Count().IsMatch(cell);
+
+    public static string RemoveDatesAndTimes(string cell) => DateOrTime().Replace(cell, "");
 
     [GeneratedRegex(@"\A([^0-9]*|\p{L}{4}[\p{L} _]*[0-9])\z", Options)]
     private static partial Regex Label();
 
-    [GeneratedRegex(@"\A([0-9]{4}[-./][0-9]{2}[-./][0-9]{2}|[0-9]{1,2}[-./][0-9]{1,2}[-./][0-9]{4})\b", Options)]
+    [GeneratedRegex($@"\A{DatePattern}\b", Options)]
     private static partial Regex Date();
+
+    [GeneratedRegex($@"\b{DatePattern}\b|\b[0-9][0-9]?(:[0-9][0-9])+(\.[0-9]+)?\b", Options)]
+    private static partial Regex DateOrTime();
 
     [GeneratedRegex(@"\A[0-9]+(([.,'\s][0-9]{3})*([.,]0)?|([.,][0-9]+)?E\+[0-9]+)\z", Options)]
     private static partial Regex Integer();
@@ -64,9 +84,18 @@ internal static partial class CellText
     [GeneratedRegex(@"[,;|]\S|\t", Options)]
     private static partial Regex Separator();
 
-    [GeneratedRegex(@"\A(\([0-9]+ [\p{L} ]+\)\z|[0-9]+ rows? (in set|selected))", Options)]
-    private static partial Regex RowCount();
+    [GeneratedRegex(@"\A(\([0-9]+ [\p{L} ]+\)\z|[0-9]+ rows? (in set|selected)|Time: [0-9.,]+ ms)", Options)]
+    private static partial Regex ShellFooter();
 
-    [GeneratedRegex(@"\A((grand |sub-?)?totals?|sum|summe|gesamt(summe)?)\W*\z", Options)]
+    [GeneratedRegex(@"\A((\S+ ){0,3}(errore?|fatal|fehler|erreur)\b[^:]{0,40}|ORA-[0-9]{5}): ", Options)]
+    private static partial Regex Failure();
+
+    [GeneratedRegex($@"\A{TotalPattern}(\W*|[\s:(][\W0-9]*)\z", Options)]
     private static partial Regex Total();
+
+    [GeneratedRegex($@"\A{TotalPattern}[\s:(]", Options)]
+    private static partial Regex TotalPrefix();
+
+    [GeneratedRegex(@"\A[0-9]+ \p{L}{4,}\W*\z", Options)]
+    private static partial Regex Count();
 }

@@ -26,7 +26,13 @@ internal sealed partial class CsvFile : IDisposable
         if (OtherFormat().Match(_text.Head) is { Success: true } match)
         {
             _text.Dispose();
-            var kind = match.Groups["markup"].Success ? "XML or HTML" : "a workbook, an archive or a PDF file";
+            var kind = match switch
+            {
+                _ when match.Groups["markup"].Success => "XML or HTML",
+                _ when match.Groups["json"].Success => "JSON",
+                _ when match.Groups["expanded"].Success => "expanded output with one line per column, as from psql -x",
+                _ => "a workbook, an archive or a PDF file",
+            };
             throw new NumberFileException($"The file is {kind}. {EncodingAdvice}");
         }
     }
@@ -163,9 +169,12 @@ internal sealed partial class CsvFile : IDisposable
     [GeneratedRegex("""(?<=\A|[,;\t|])="[^",;\t|\r\n]*"(?=\z|[,;\t|])""", RegexOptions.ExplicitCapture)]
     private static partial Regex TextFormula();
 
-    /// <summary>Matches the signatures of markup, ZIP (xlsx, ods), OLE (xls), gzip and PDF.</summary>
+    /// <summary>Matches the signatures of other text formats, ZIP (xlsx, ods), OLE (xls), gzip and PDF.</summary>
     [GeneratedRegex(
-        @"\A(?:(?<markup>\s*<(?:[?!]|[A-Za-z][^<>]*>\s*<))|PK\x03\x04|\uFFFD+\x11|\x1F\uFFFD|%PDF)",
+        @"\A(?:(?<markup>\s*<(?:[?!]|[A-Za-z][^<>]*>\s*<))"
+            + @"|(?<json>\s*(?:\[\s*(?:[\[{""]|[0-9]+\s*,)|\{\s*""))"
+            + @"|(?<expanded>(?:.*\n){0,3}(?:-\[ RECORD 1 \]|\*+ 1\. row \*))"
+            + @"|PK\x03\x04|\uFFFD+\x11|\x1F\uFFFD|%PDF)",
         RegexOptions.ExplicitCapture
     )]
     private static partial Regex OtherFormat();

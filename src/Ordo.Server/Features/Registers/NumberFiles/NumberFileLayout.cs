@@ -14,6 +14,10 @@ internal sealed record NumberFileLayout(
 {
     public bool HasSequence => SequenceIndex >= 0;
 
+    /// <summary>Whether the column of the sequences has neither its title nor its documented position.</summary>
+    public bool IsSequenceInferred =>
+        HasSequence && SequenceIndex != (Header?.IndexOf(NumberFileOptions.SequenceTitle) ?? 0);
+
     /// <summary>Whether Ordo has exported the file from a register, so that its cells are escaped.</summary>
     public bool IsRegisterExport => Header?.Cells is ["number", "period", "id", ..];
 

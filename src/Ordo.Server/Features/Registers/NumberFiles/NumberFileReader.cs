@@ -12,25 +12,31 @@ internal readonly record struct NumberRow(long Line, string Sequence, string? Nu
 /// Each row is returned, is counted in the <see cref="Notes"/>, or fails the whole file. A row is skipped only after
 /// <see cref="NumberRowGuard"/> has found no sign that it hides a number.
 /// </remarks>
-internal sealed class NumberFileReader(NumberFileOptions options)
+/// <param name="onStrayNumber">Receives each number that is not returned, because it is in another cell.</param>
+internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberRow>? onStrayNumber = null)
 {
     /// <summary>In the row <c>NAME,none</c>, this word states that the sequence has never issued a number.</summary>
     public const string None = "none";
 
     private readonly NumberFileLayoutFinder _finder = new(options);
+    private readonly TextRowClassifier _classifier = new(options);
     private readonly RowTally _textRows = new("Rows that are titles or totals");
     private readonly RowTally _emptyRows = new("Rows without a number");
-    private readonly RowTally _referringRows = new("Rows that have a number of the sequence only in another column");
+    private readonly RowTally _referringRows = new("Rows that have a number of the sequence in another column");
     private readonly RowTally _otherRows = new("Rows of other sequences");
     private readonly RowTally _similarRows = new("Rows of other sequences whose numbers have the same format");
 
     private NumberRowGuard _guard = null!;
     private char _separator;
     private bool _hasNumbers;
+    private CsvLine? _lastRowWithNumber;
     private NumberRow? _firstForeignRow;
 
     /// <summary>What the user should know about how the file was read. It is complete after the last row.</summary>
     public List<string> Notes { get; } = [];
+
+    /// <summary>The layout, if only their values have shown which of several columns has the numbers.</summary>
+    public NumberFileLayout? InferredLayout { get; private set; }
 
     private NumberFileLayout Layout => _guard.Layout;
 
@@ -44,6 +50,7 @@ internal sealed class NumberFileReader(NumberFileOptions options)
         _guard = new NumberRowGuard(options, _finder.Find(head), head);
         if (Layout is { IsInferred: true, ColumnCount: > 1, HasSequence: false })
         {
+            InferredLayout = Layout;
             var column = NumberFileLayout.GetColumnName(Layout.Header, Layout.NumberIndex);
             Notes.Add($"Read the numbers from column {ClientInputText.QuoteAndTruncate(column)}.");
         }
@@ -61,6 +68,11 @@ internal sealed class NumberFileReader(NumberFileOptions options)
             throw ExplainMissingNumbers();
         }
 
+        if (options.ReadsAllSequences)
+        {
+            _classifier.RejectTrailingText();
+        }
+
         RowTally[] tallies = [_textRows, _emptyRows, _referringRows, _otherRows, _similarRows];
         Notes.AddRange(tallies.Where(tally => tally.Count > 0).Select(tally => tally.ToString()));
         if (!file.EndsWithLineBreak)
@@ -76,6 +88,22 @@ internal sealed class NumberFileReader(NumberFileOptions options)
         var text = GetNumberText(row, shape);
         var isNumber = shape?.IsMatch(text) == true;
         _guard.RejectSwallowedRows(row, shape);
+        if (onStrayNumber is not null)
+        {
+            ReportStrayNumbers(row, sequence, shape, isNumber ? text : null);
+
+            // A row of another sequence, or of none, can also have a number of the one that the user has named.
+            if (sequence != options.Sequence && options.Shape?.IsMatch(text) == false)
+            {
+                ReportStrayNumbers(row, options.Sequence!, options.Shape, ownNumber: null);
+            }
+        }
+
+        if (!isNumber)
+        {
+            TextRowClassifier.RejectFailure(row);
+        }
+
         if (IsHeaderOrAbove(row, isNumber) || (!isNumber && IsTitleOrTotal(row, text)))
         {
             if (row.Line != Layout.Header?.Line || Layout.IsInferred)
@@ -86,6 +114,7 @@ internal sealed class NumberFileReader(NumberFileOptions options)
             return null;
         }
 
+        _guard.RejectNumbersBelowUnknownHeader(row, shape);
         var refersToNumber = _guard.RejectNumbersInOtherColumns(row, sequence, shape, isNumber);
         if (refersToNumber)
         {
@@ -100,11 +129,14 @@ internal sealed class NumberFileReader(NumberFileOptions options)
         if (!CellText.HasDigit(text))
         {
             _guard.CheckRowWithoutNumber(row, sequence, shape, isAfterNumbers: _hasNumbers);
+            ReportShiftedIds(row, sequence, shape);
             _emptyRows.Add(row);
             return null;
         }
 
         _guard.CheckRowWithNumber(row, sequence, shape, text, isNumber);
+        _classifier.OnNumber();
+        _lastRowWithNumber = row;
         if (shape is null && !options.ReadsAllSequences)
         {
             (options.Shape!.IsMatch(text) ? _similarRows : _otherRows).Add(row);
@@ -115,6 +147,35 @@ internal sealed class NumberFileReader(NumberFileOptions options)
         _hasNumbers |= isNumber || options.ReadsAllSequences;
         _firstForeignRow ??= isNumber ? null : number;
         return number;
+    }
+
+    /// <summary>Reports the numbers that are recognizable anywhere, whatever kind of row this is.</summary>
+    private void ReportStrayNumbers(CsvLine row, string sequence, NumberShape? shape, string? ownNumber)
+    {
+        if (shape is not { IsNumeric: false })
+        {
+            return;
+        }
+
+        foreach (var cell in row.Cells)
+        {
+            foreach (var number in cell == ownNumber || cell == sequence ? [] : shape.FindMentions(cell))
+            {
+                onStrayNumber!(new NumberRow(row.Line, sequence, number, row.HasLineBreak));
+            }
+        }
+    }
+
+    /// <summary>A draft can have amounts, but an integer where other rows have none can be a misplaced ID.</summary>
+    private void ReportShiftedIds(CsvLine row, string sequence, NumberShape? shape)
+    {
+        if (shape is { IsNumeric: true } && options.Column is null && _lastRowWithNumber is { } model)
+        {
+            foreach (var index in row.FindColumns(shape.IsMatch).Where(index => !CellText.HasDigit(model[index])))
+            {
+                onStrayNumber?.Invoke(new NumberRow(row.Line, sequence, shape.Unwrap(row[index]), row.HasLineBreak));
+            }
+        }
     }
 
     private string GetNumberText(CsvLine row, NumberShape? shape)
@@ -177,19 +238,13 @@ internal sealed class NumberFileReader(NumberFileOptions options)
 
     private bool IsTitleOrTotal(CsvLine row, string text)
     {
-        if (row.OnlyCell is { } cell)
+        var isText = _classifier.IsTitleOrTotal(row, text, Layout, isAfterNumbers: _hasNumbers);
+        if (isText && _hasNumbers && row.Count > 1 && row.OnlyCell is { } cell && !CellText.IsTotal(cell))
         {
-            // If the numbers have words, as in "Invoice 7", then so can a foreign number.
-            var mayBeNumber = cell == text && options.Shape?.Format.Contains(' ', StringComparison.Ordinal) == true;
-            if (CellText.IsRowCount(cell) || (CellText.IsSentence(cell) && !mayBeNumber))
-            {
-                return !_guard.MentionsNumber(cell);
-            }
+            _guard.NotePossibleHeader(row);
         }
 
-        // A sequence can be named "total".
-        var mayNameSequence = Layout.HasSequence && CellText.HasDigit(text);
-        return CellText.IsTotal(row.FilledCells.First()) && !mayNameSequence && !options.HasCertainNumber(row);
+        return isText;
     }
 
     private NumberFileException ExplainMissingNumbers()

@@ -1,3 +1,4 @@
+using System.Text;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
@@ -24,32 +25,90 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
             && row[layout.NumberIndex + 1] is var next
             && !CellText.HasDigit(next)
             && !CellText.IsNull(next)
-            && !options.Shapes.ContainsKey(next)
+            && (!options.Shapes.ContainsKey(next) || options.Shapes.ContainsKey(row[layout.SequenceIndex]))
         );
+
+    /// <summary>For each column, the last row without a number that can be a header with a title there.</summary>
+    private readonly Dictionary<int, long> _possibleHeaderLines = [];
+
+    private readonly TotalDetector _totals = new();
 
     /// <summary>The index of the cell with the sequence's name in the first row that has a number, or -1.</summary>
     private int? _nameIndex;
 
     public NumberFileLayout Layout => layout;
 
+    /// <summary>The shapes of the sequences that the first rows or the user have named.</summary>
+    private List<NumberShape> NamedShapes =>
+        field ??= [
+            .. head
+                .Rows.Select(row => options.Shapes.GetValueOrDefault(row[layout.SequenceIndex]))
+                .Append(options.Shape)
+                .OfType<NumberShape>()
+                .Distinct(),
+        ];
+
     public NumberRowGuard With(NumberFileLayout next) => new(options, next, head);
 
     /// <summary>Two stray quotes can be valid CSV, but turn the rows between them into a cell.</summary>
     public void RejectSwallowedRows(CsvLine row, NumberShape? shape)
     {
-        if (!row.HasQuotes)
+        if (!row.HasQuotes || !row.Cells.Any(HasLineBreak))
         {
             return;
         }
 
-        var extraCells = Math.Max(0, row.Count - layout.ColumnCount);
-        foreach (var cell in row.Cells.Where(cell => cell.AsSpan().ContainsAny('\r', '\n')))
+        // These are the rows that the file would have without the quotes, apart from the cells that have been read.
+        var lines = string.Join(head.Separator, row.Cells.Select(cell => HasLineBreak(cell) ? cell : ""))
+            .Split('\r', '\n')
+            .Select(line => row with { Cells = [.. line.Split(head.Separator).Select(CellText.Trim)] });
+        if (lines.Any(IsRowWithNumber))
         {
-            var hasRoomForRow = cell.AsSpan().Count(head.Separator) + extraCells >= layout.ColumnCount - 1;
-            var hasNumber = (shape ?? options.Shape)?.IsListedIn(cell) ?? CellText.HasDigit(cell);
-            if (hasRoomForRow && (hasNumber || (layout.HasSequence && MentionsSequence(cell))))
+            throw Reject(
+                row,
+                "has a quote that is not closed before a line that looks like a row. Close the quote. If that line "
+                    + "belongs to the cell, remove its line break."
+            );
+        }
+
+        static bool HasLineBreak(string cell) => cell.AsSpan().ContainsAny('\r', '\n');
+
+        bool IsRowWithNumber(CsvLine line)
+        {
+            var text = line[layout.NumberIndex];
+            var isNumber = layout.HasSequence ? CellText.IsValue(text) : shape!.IsCandidate(text);
+            var fits = line.UsedCount <= layout.ColumnCount && line.Count >= layout.ColumnCount;
+            return isNumber && (fits || options.Shapes.ContainsKey(line[layout.SequenceIndex]));
+        }
+    }
+
+    /// <summary>Remembers a row that can be a draft or a header. Only the next rows show which.</summary>
+    public void NotePossibleHeader(CsvLine row)
+    {
+        // A draft usually has a date or an amount. A header can have a year, but then it has a title for the numbers.
+        var hasValue = row.FilledCells.Any(cell =>
+            CellText.IsNull(cell) || (CellText.HasDigit(cell) && !IsTitle(cell))
+        );
+        var hasTitleForIds = options.Shape is { IsNumeric: true } && IsTitle(row[layout.NumberIndex]);
+        if ((!hasValue || hasTitleForIds) && !options.Shapes.ContainsKey(row[layout.SequenceIndex]))
+        {
+            foreach (var index in row.FindColumns(IsTitle).Where(IsOtherColumn))
             {
-                throw Reject(row, "has a quote that is not closed before the next row. Close or remove it.");
+                _possibleHeaderLines[index] = row.Line;
+            }
+        }
+
+        static bool IsTitle(string cell) => cell == "#" || (cell.Any(char.IsLetter) && !CellText.IsNull(cell));
+    }
+
+    /// <summary>A word is a title if numbers follow in its column. Below it, the layout is unknown.</summary>
+    public void RejectNumbersBelowUnknownHeader(CsvLine row, NumberShape? shape)
+    {
+        foreach (var (index, line) in _possibleHeaderLines)
+        {
+            if (shape?.IsCandidate(row[index]) == true)
+            {
+                throw CreateUnknownHeaderError(line);
             }
         }
     }
@@ -60,7 +119,7 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
         var text = row[layout.NumberIndex];
         var mayBeId =
             options.Shape is { IsNumeric: true }
-            && (row.FilledCells.All(CellText.IsInteger) || (hasFullWidth && CellText.IsInteger(text)));
+            && (row.FilledCells.All(StartsWithInteger) || (hasFullWidth && CellText.IsInteger(text)));
         var mayNameSequence =
             options.ReadsAllSequences
             && layout.HasSequence
@@ -75,23 +134,14 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
                 $"seems to have a number, but is above the header in line {layout.Header!.Line}. Move or remove it."
             );
         }
+
+        static bool StartsWithInteger(string cell) =>
+            CellText.IsInteger(cell) || CellText.IsInteger(cell.Split(' ')[0]);
     }
 
-    /// <summary>Whether a sentence may be a row whose columns are separated in an unknown way.</summary>
-    public bool MentionsNumber(string sentence) =>
-        (layout.HasSequence && CellText.HasDigit(sentence) && MentionsSequence(sentence))
-        || (
-            options.Shape is { } shape && (shape.IsNumeric ? shape.IsListedIn(sentence) : shape.IsMentionedIn(sentence))
-        );
-
-    /// <summary>Returns whether the row has a number only in a column that the user has decided against.</summary>
+    /// <summary>Returns whether the row has a number in a column that a title or the user has ruled out.</summary>
     public bool RejectNumbersInOtherColumns(CsvLine row, string sequence, NumberShape? shape, bool isNumber)
     {
-        if (isNumber && !layout.IsInferred)
-        {
-            return false; // A credit note can refer to its invoice.
-        }
-
         if (shape is null && layout.HasSequence)
         {
             var isSwapped =
@@ -117,16 +167,16 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
         List<int>? others = null;
         for (var index = 0; index < row.Count; index++)
         {
-            var isOther = index != layout.NumberIndex && index != layout.SequenceIndex;
-            if (isOther && (shape.IsListedIn(row[index]) || (shape.IsNumeric && CellText.IsInteger(row[index]))))
+            if (IsOtherColumn(index) && MayHoldNumber(row[index], shape))
             {
                 (others ??= []).Add(index);
             }
         }
 
-        if (others is null)
+        // A credit note can refer to its invoice.
+        if (others is null || (isNumber && !layout.IsInferred))
         {
-            return false;
+            return others is not null;
         }
 
         RequireColumnCount(row, mayBeShort: isNumber);
@@ -157,16 +207,18 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
             }
         }
 
-        // Below an unknown header, the numbers could be in any column.
-        var wouldNoticeMove = isRecognizable && options.Column is null && layout.Header is not null;
+        // Two rows of a header can precede the numbers, but only one of them has a title for the numbers.
+        if (isAfterNumbers || text.Length > 0)
+        {
+            NotePossibleHeader(row);
+        }
+
+        // Below an unknown header, any quantity would pass as a number of digits.
         var isRowOfSequence = layout.HasSequence && (shape is not null || row.Count == 2);
         var isHeader = row.Count > 1 && !CellText.IsNull(text) && row.Cells.All(cell => cell.Any(char.IsLetter));
-        if (isAfterNumbers && isHeader && !wouldNoticeMove && !isRowOfSequence)
+        if (isAfterNumbers && isHeader && !isRecognizable && !isRowOfSequence)
         {
-            throw Reject(
-                row,
-                "seems to be a header with other titles. Give the numbers the same title in all headers."
-            );
+            throw CreateUnknownHeaderError(row.Line);
         }
     }
 
@@ -181,11 +233,11 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
 
         if (shape is null)
         {
-            CheckUnknownName(row, sequence);
+            CheckUnknownName(row, sequence, text);
             return;
         }
 
-        var isDamageable = !isNumber || text.Contains('\uFFFD', StringComparison.Ordinal);
+        var isDamageable = !isNumber || !Ascii.IsValid(text);
         if (isDamageable && shape.FindDamage(text) is { } damage)
         {
             throw Reject(row, $"has {ClientInputText.QuoteAndTruncate(text)}, which {damage}");
@@ -214,7 +266,22 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
     private static NumberFileException Reject(CsvLine row, string problem) =>
         NumberFileException.AtLine(row.Line, problem);
 
-    private void CheckUnknownName(CsvLine row, string sequence)
+    private static NumberFileException CreateUnknownHeaderError(long line) =>
+        NumberFileException.AtLine(
+            line,
+            "seems to be a header with other titles. Give the numbers the same title in all headers. If the line is "
+                + "a draft or a title, remove it."
+        );
+
+    private bool IsOtherColumn(int index) => index != layout.NumberIndex && index != layout.SequenceIndex;
+
+    /// <summary>Values identify a column only if no other could have the numbers, even in another notation.</summary>
+    private bool MayHoldNumber(string cell, NumberShape shape) =>
+        shape.IsNumeric
+            ? CellText.IsValue(cell)
+            : shape.IsListedIn(cell) || (shape.IsGeneric && layout.IsInferred && CellText.IsInteger(cell));
+
+    private void CheckUnknownName(CsvLine row, string sequence, string text)
     {
         if (SequenceRules.ValidateName(sequence) is { } error)
         {
@@ -234,13 +301,23 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
                     + "Correct those rows, or remove them if they belong to another sequence."
             );
         }
+
+        // A word such as "invoice" can also be the type of the document.
+        if (layout.IsSequenceInferred && NamedShapes.Exists(shape => shape.IsMatch(text)))
+        {
+            throw Reject(
+                row,
+                $"has '{sequence}' in column {layout.SequenceIndex + 1}. If that column names the sequence, give it "
+                    + "the title 'sequence'. Otherwise, remove that column."
+            );
+        }
     }
 
     private void CheckDigitsAreNumber(CsvLine row, string text)
     {
-        if (!layout.HasSequence && row.Cells.Any(CellText.IsTotal))
+        if (!layout.HasSequence)
         {
-            throw Reject(row, $"seems to be a total, so {text} may not be a number in use. Remove that line.");
+            _totals.RejectPossibleTotal(row, text);
         }
 
         var next = row[layout.NumberIndex + 1];
@@ -270,7 +347,4 @@ internal sealed class NumberRowGuard(NumberFileOptions options, NumberFileLayout
             throw Reject(row, $"has {row.Count} instead of {layout.ColumnCount} columns. {advice}.");
         }
     }
-
-    private bool MentionsSequence(string text) =>
-        text.Split([',', ';', '\t', '|', '\r', '\n', ' ', '"']).Any(options.Shapes.ContainsKey);
 }

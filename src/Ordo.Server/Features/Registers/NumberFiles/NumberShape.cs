@@ -16,6 +16,9 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
     private const int MaxIdDigits = 19;
 
+    /// <summary>A word processor replaces a hyphen with these. Their column must be found to report that.</summary>
+    private const string Dashes = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212";
+
     private static readonly SearchValues<char> Delimiters = SearchValues.Create(",;\t|\r\n");
 
     /// <summary>The letters with which a number can start, or null if it can start otherwise.</summary>
@@ -34,6 +37,9 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
             && Placeholder().Replace(format, "").All(char.IsAsciiDigit)
         );
 
+    /// <summary>Whether a number has only a series and an ID, so that it looks like a customer's code.</summary>
+    public bool IsGeneric { get; } = formats.Any(GenericFormat().IsMatch);
+
     private string Pattern => field ??= $"(?:{string.Join('|', formats.Select(ToPattern))})";
 
     private Regex Whole => field ??= CreateRegex($@"\A{Pattern}\z", RegexOptions.ExplicitCapture);
@@ -42,7 +48,11 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
     /// <summary>The end allows for a missing line break between two joined files, but not for a suffix.</summary>
     private Regex Embedded =>
-        field ??= CreateRegex($@"(?<![\w./-]){Pattern}(?:(?![\w./-])|\p{{L}}{{4}}|(?![0-9]){Pattern})");
+        field ??= CreateRegex($@"(?<![\w./-]){Pattern}(?=\.?(?![\w./-])|\p{{L}}{{4}}|(?![0-9]){Pattern})");
+
+    /// <summary>The placeholders of each format, in the order of their groups.</summary>
+    private List<string[]> PlaceholdersByFormat =>
+        field ??= [.. formats.Select(format => Placeholder().Matches(format).Select(match => match.Value).ToArray())];
 
     private List<Regex> WholeByFormat =>
         field ??= [.. formats.Select(format => CreateRegex($@"\A{ToPattern(format)}\z"))];
@@ -66,6 +76,44 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
     /// <summary>Whether a cell has a number, possibly among other words.</summary>
     public bool IsMentionedIn(string cell) => Embedded.IsMatch(cell);
+
+    /// <summary>Returns the numbers in a cell, possibly among other words.</summary>
+    public IEnumerable<string> FindMentions(string cell)
+    {
+        // This runs for every cell of a file, and most of them lack a digit or the first letter.
+        var mayHaveNumber = CellText.HasDigit(cell) && (_initials is null || cell.AsSpan().ContainsAny(_initials));
+        return mayHaveNumber && IsMentionedIn(cell) ? Embedded.Matches(cell).Select(match => match.Value) : [];
+    }
+
+    /// <summary>Returns the ID of a number and the text around it, or null if the text is not a number.</summary>
+    /// <remarks>Numbers with the same text around their IDs belong to the same counter.</remarks>
+    public (string Surroundings, ulong Id)? Split(string text)
+    {
+        for (var index = 0; index < formats.Count; index++)
+        {
+            if (WholeByFormat[index].Match(text) is not { Success: true } match)
+            {
+                continue;
+            }
+
+            var placeholders = PlaceholdersByFormat[index];
+            var id = 0UL;
+            for (var position = placeholders.Length - 1; position >= 0; position--)
+            {
+                var isId = placeholders[position].StartsWith("{id", StringComparison.Ordinal);
+                if (isId || placeholders[position] == "{luhn}")
+                {
+                    var group = match.Groups[position + 1];
+                    id = isId ? ulong.Parse(group.ValueSpan, CultureInfo.InvariantCulture) : id;
+                    text = text.Remove(group.Index, group.Length);
+                }
+            }
+
+            return (text, id);
+        }
+
+        return null;
+    }
 
     /// <summary>Whether a cell suggests that its column has the numbers, even if they have been damaged.</summary>
     public bool IsCandidate(string cell) => IsMatch(cell) || (IsNumeric && CellText.IsInteger(cell));
@@ -96,7 +144,8 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
         if (IsMatch(text))
         {
-            return null;
+            var dash = text.FirstOrDefault(IsForeignDash);
+            return dash == default ? null : $"has the dash U+{(int)dash:X4} instead of a hyphen. Replace it with '-'.";
         }
 
         if (text.Any(IsInvisible))
@@ -121,6 +170,10 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
         return lacksZeros ? $"lacks the leading zeros of the format {Format}. {advice}" : null;
     }
 
+    private bool IsForeignDash(char character) =>
+        Dashes.Contains(character, StringComparison.Ordinal)
+        && !formats.Any(format => format.Contains(character, StringComparison.Ordinal));
+
     private static bool IsInvisible(char character) =>
         char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
 
@@ -133,13 +186,14 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
             .Replace(format, token => token.Value switch
                 {
                     // Without the exception, {series}-{id} would match every column of dates.
-                    "{series}" => "((?![0-9]{4}-[0-9]{2}-[0-9]{2})[a-z0-9._-]{1,40})",
+                    "{series}" => "((?![0-9]{4}-[0-9]{2}-[0-9]{2})[a-z0-9._" + Dashes + "-]{1,40})",
                     "{id}" => $"([0-9]{{1,{MaxIdDigits}}})",
                     ['{', 'i', 'd', ':', .. var zeros, '}'] => $"([0-9]{{{zeros.Length},{MaxIdDigits}}})",
                     "{q}" or "{luhn}" => "([0-9])",
                     "{yyyy}" or "{end:yyyy}" => "([0-9]{4})",
                     ['{', ..] => "([0-9]{2})",
                     " " => @"[ \u00A0]",
+                    "-" => $@"[{Dashes}\uFFFD-]",
 
                     // In another encoding, this character is undecodable. Its column must be found to report that.
                     [> '\u007F'] => $@"[{token.Value}\uFFFD]",
@@ -148,6 +202,12 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
     [GeneratedRegex(@"\{[^}]*\}", RegexOptions.ExplicitCapture)]
     private static partial Regex Placeholder();
+
+    [GeneratedRegex(
+        @"\A\W*(\{series\}[\W_]*\{id[:0]*\}|\{id[:0]*\}[\W_]*\{series\})\W*\z",
+        RegexOptions.ExplicitCapture
+    )]
+    private static partial Regex GenericFormat();
 
     [GeneratedRegex(@"\{[^}]*\}|.", RegexOptions.ExplicitCapture)]
     private static partial Regex Token();

@@ -27,6 +27,8 @@ internal sealed class RegisterReconciliation
     private readonly DifferenceList _differences = new();
     private readonly CheckNumbersResponse _result = new();
     private long _respelledCount;
+    private bool _hasMatch;
+    private NumberFileLayout? _inferredLayout;
 
     /// <param name="request">What to compare. Its file is ignored.</param>
     /// <param name="maxBlocks">The limit of the <see cref="DocumentNumberSet"/>.</param>
@@ -64,6 +66,7 @@ internal sealed class RegisterReconciliation
             yield return row;
         }
 
+        _inferredLayout = reader.InferredLayout;
         _result.Notes.AddRange(reader.Notes);
         if (_respelledCount > 0)
         {
@@ -111,6 +114,7 @@ internal sealed class RegisterReconciliation
         _result.EntryCount++;
         _result.VoidedCount += isVoid ? 1 : 0;
         var (text, occurrences) = RemoveDocuments(entry);
+        _hasMatch |= occurrences > 0;
         if (isVoid && occurrences > 0)
         {
             _differences.Add(DifferenceKind.VoidInUse, text, $"in use, but void: {entry.VoidReason}", entry);
@@ -126,6 +130,7 @@ internal sealed class RegisterReconciliation
     }
 
     /// <summary>Classifies the numbers that no entry has matched, and returns the result.</summary>
+    /// <exception cref="NumberFileException">The result suggests that the wrong column was read.</exception>
     public CheckNumbersResponse Finish()
     {
         foreach (var number in _unmatched.Numbers)
@@ -141,6 +146,17 @@ internal sealed class RegisterReconciliation
         }
 
         _differences.CopyTo(_result);
+        if (!_hasMatch && _result.UnusedCount > 0)
+        {
+            const string problem = "None of the compared entries of the register is among the numbers that were read.";
+            if (_inferredLayout is { } layout)
+            {
+                throw NumberFileLayout.AskForColumn(problem, layout.Header, Enumerable.Range(0, layout.ColumnCount));
+            }
+
+            _result.Notes.Add($"{problem} Check that this is the right file.");
+        }
+
         return _result;
     }
 

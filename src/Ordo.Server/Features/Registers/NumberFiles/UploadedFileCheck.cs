@@ -43,12 +43,20 @@ internal static class UploadedFileCheck
         try
         {
             await AddFileAsync(reconciliation, request.File.Memory, call.Cancellation);
+            return await CompareAsync(reconciliation, entries, call);
         }
         catch (NumberFileException failure)
         {
             return OperationError.Invalid(failure.Message) with { Columns = failure.Columns };
         }
+    }
 
+    private static async Task<OperationResult<CheckNumbersResponse>> CompareAsync(
+        RegisterReconciliation reconciliation,
+        ListEntriesRequest entries,
+        OperationCall call
+    )
+    {
         await foreach (var page in RegisterOperations.ListEntriesAsync(entries, call, call.Cancellation))
         {
             if (page.IsError)
@@ -63,7 +71,7 @@ internal static class UploadedFileCheck
         }
 
         // The permission can be revoked during a long check.
-        return call.Caller.CheckPermission(Permission.Read, request.Name) is { } denial
+        return call.Caller.CheckPermission(Permission.Read, entries.Name) is { } denial
             ? denial
             : reconciliation.Finish();
     }
