@@ -84,14 +84,7 @@ internal sealed class StrayNumberCheck(IReadOnlyDictionary<string, NumberShape> 
         );
 
         // The cluster rejects another spelling, which can still mean a number in use.
-        return preview.Counters is not [var stray]
-            || (
-                stray.Ahead > 0
-                && !sequence.Counters.Any(counter =>
-                    (counter.Period, counter.Series) == (stray.Period, stray.Series)
-                    && counter.HighestId >= stray.HighestId
-                )
-            );
+        return preview.Counters is not [var stray] || sequence.WouldIssue(stray);
     }
 
     private ((string Sequence, string Counter) Key, ulong Id)? Split(UsedNumber row) =>
