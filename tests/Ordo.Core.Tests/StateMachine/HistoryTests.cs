@@ -133,7 +133,9 @@ public sealed class HistoryTests
         _driver.Apply(new VoidNumberCommand("r", "2026-1", "unused"));
         var item = State.History.Reader.ReadAll(table).ElementAt(index);
         var store = State.CopyHistory((_, _) => true);
-        store.Add(table, item with { Value = (byte[])[.. item.Value.Span, 0] });
+
+        // An unfinished varint is no valid optional field either.
+        store.Add(table, item with { Value = (byte[])[.. item.Value.Span, 0x80] });
         State.ReplaceHistory(store);
 
         Assert.Throws<HistoryReadException>(() => _driver.Apply(request));

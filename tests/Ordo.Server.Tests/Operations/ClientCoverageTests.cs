@@ -19,7 +19,6 @@ public sealed class ClientCoverageTests
         // Only the CLI and the console need reports, files of numbers and this preview.
         ["AuditService.ListAuditRecords"] = "TopicService.ReadMessages",
         ["RegisterService.CheckNumbers"] = "RegisterService.ListEntries",
-        ["RegisterService.GetPeriod"] = "SequenceService.GetSequence",
         ["SequenceService.PreviewAdvance"] = "SequenceService.GetSequence",
     };
 
