@@ -241,8 +241,10 @@ public sealed class RunbookTests
 
         await Runbook.RunAsync(
             testbed,
-            new Runbook.Step(1, $"rmdir victim && rm target/snapshots && {Restore}"),
-            new Runbook.Step(1, "find target ! -user ordo | wc -l", "0")
+            new Runbook.Step(1, $"systemctl stop ordo && rmdir victim && rm target/snapshots && {Restore}"),
+            new Runbook.Step(1, "find target ! -user ordo | wc -l", "0"),
+            new Runbook.Step(1, "systemctl start ordo"),
+            new Runbook.Step(Runbook.OperatorHost, "until ./ordo cluster health --strict; do sleep 1; done")
         );
     }
 
