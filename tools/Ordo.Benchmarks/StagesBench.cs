@@ -92,11 +92,10 @@ internal sealed class StagesBench
         var keys = Enumerable.Range(0, KeysPerFrame).Select(_ => Guid.NewGuid().ToString()).ToList();
         var sent = Measure("client: encode the frame", () => CreateFrame(sessionId, keys, isMerged).ToByteArray());
         var frame = Measure("leader: parse the frame", () => ExecuteRequest.Parser.ParseFrom(sent));
-        var requests = Measure("leader: create the log entry", () => CreateEntry(frame));
+        var batch = Measure("leader: create the log entry", () => CreateEntry(frame));
         var result = Measure("member: apply the entry", () => _state.Apply(_entry.WrittenSpan, events: []).Result);
-        var replies = requests.Select((request, index) => request.ToReply(result.ForRequest(index)));
         var received = Measure("leader: encode the replies", () =>
-            new ExecuteResponse { Items = { replies } }.ToByteArray()
+            new ExecuteResponse { Items = { batch.ToReplies(result) } }.ToByteArray()
         );
         var response = Measure("client: parse the replies", () => ExecuteResponse.Parser.ParseFrom(received));
         if (response.Items.Any(item => item.Next is null && item.NextGroup?.Results is not [{ Next: not null }]))
@@ -125,16 +124,11 @@ internal sealed class StagesBench
         return frame;
     }
 
-    private StreamRequest[] CreateEntry(ExecuteRequest frame)
+    private RequestBatch CreateEntry(ExecuteRequest frame)
     {
-        StreamRequest[] requests = [.. frame.Items.Select(StreamRequest.From)];
-        var items = Array.ConvertAll(requests, request => new BatchItem(
-            request.Command,
-            new SessionRequestId(frame.SessionId, request.Number, frame.LowestPending)
-        ));
-        var (command, session) = items is [var only] ? only : new BatchItem(new BatchCommand(items));
-        Encode(command, session);
-        return requests;
+        var batch = new RequestBatch([.. frame.Items.Select(item => new StreamRequest(frame, item))]);
+        Encode(batch.Command, batch.Session);
+        return batch;
     }
 
     private void Encode(Command command, SessionRequestId? session)

@@ -65,12 +65,6 @@ internal sealed class Caller
     /// <summary>The application that embeds the member. It has every permission.</summary>
     public static Caller System { get; } = new() { Api = "embedded" };
 
-    public static OperationError UnauthenticatedError { get; } =
-        new(
-            OrdoErrorCode.Unauthenticated,
-            "Authentication required. Send a bearer token or a client certificate. For the CLI, use --token-file."
-        );
-
     /// <summary>The client's address, or null for the application that embeds the member.</summary>
     public IPAddress? Address { get; }
 
@@ -117,30 +111,6 @@ internal sealed class Caller
             null => AuditRules.SystemUser,
             _ => HasCredentials ? SecurityLog.UnknownUser : AuditRules.AnonymousUser,
         };
-
-    /// <summary>
-    /// Returns the error for a user who lacks a permission on a sequence, topic or lock. An empty
-    /// <paramref name="name"/> means all names.
-    /// </summary>
-    public static OperationError CreateForbiddenError(string subject, Permission permission, string name)
-    {
-        var permissionName = permission.ToString().ToLowerInvariant();
-        var target = name.Length switch
-        {
-            0 => "all names",
-            <= ResourceNameRules.MaxLength when AuditRules.IsReserved(name) =>
-                $"'{name}', which needs a prefix that starts with '{AuditRules.TopicName}'",
-            <= ResourceNameRules.MaxLength => $"'{name}'",
-            // The name is truncated, because authorization runs before its length is validated.
-            _ => ClientInputText.QuoteAndTruncate(name),
-        };
-        return new OperationError(
-            OrdoErrorCode.Forbidden,
-            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with 'ordo user "
-                + "update NAME'. That command replaces the existing permissions, so list every "
-                + "permission that the user should have."
-        );
-    }
 
     /// <summary>
     /// The first check of a request. It waits until the member knows its users, throttles repeated authentication
@@ -207,7 +177,7 @@ internal sealed class Caller
             return error;
         }
 
-        return UnauthenticatedError with
+        return AccessErrors.Unauthenticated with
         {
             Message =
                 $"Initializing the cluster requires the token from this member's {SettingKeys.AdminToken} setting. "
@@ -232,7 +202,7 @@ internal sealed class Caller
 
         return user.HasPermission(permission, name)
             ? null
-            : CreateForbiddenError($"The user '{user.Name}'", permission, name);
+            : AccessErrors.Forbidden($"The user '{user.Name}'", permission, name);
     }
 
     /// <summary>
@@ -327,7 +297,7 @@ internal sealed class Caller
 
         if (_tokenDigest is not null)
         {
-            return UnauthenticatedError with
+            return AccessErrors.Unauthenticated with
             {
                 Message = "The token is not valid. It may have been revoked or replaced. Ask an admin for a new one.",
             };
@@ -336,8 +306,8 @@ internal sealed class Caller
         if (FindUserByCommonName(users) is not { } user)
         {
             return _clientCertificate is null
-                ? UnauthenticatedError
-                : UnauthenticatedError with
+                ? AccessErrors.Unauthenticated
+                : AccessErrors.Unauthenticated with
                 {
                     Message =
                         $"The client certificate for {ClientInputText.QuoteAndTruncate(_clientCertificate.Subject)} "
@@ -345,7 +315,7 @@ internal sealed class Caller
                 };
         }
 
-        return UnauthenticatedError with
+        return AccessErrors.Unauthenticated with
         {
             Message =
                 $"The certificate is not accepted, because it is too old. The user '{user.Name}' was deleted at "

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Ordo.Protocol.V1;
 using Ordo.StateMachine;
 
@@ -11,6 +12,19 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     where TRequest : class, new()
     where TReply : class, new()
 {
+    private readonly CommandTranslation<TRequest, TReply>? _translation;
+
+    public CommandOperation() { }
+
+    /// <summary>Takes the validation, the command and the reply from a translation.</summary>
+    [SetsRequiredMembers]
+    public CommandOperation(CommandTranslation<TRequest, TReply> translation)
+    {
+        _translation = translation;
+        Validate = translation.Validate;
+        ToCommand = translation.ToCommand;
+    }
+
     /// <summary>Creates the command. It runs before validation, so it must accept any request.</summary>
     public required Func<TRequest, Command> ToCommand { get; init; }
 
@@ -25,7 +39,7 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     /// <remarks>The state can change between this check and the command.</remarks>
     public Func<TRequest, IStateView, OperationError?>? CheckState { get; init; }
 
-    /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
+    /// <summary>Creates the reply from a successful result if there is no translation. By default, it is empty.</summary>
     public Func<TRequest, CommandResult, OperationResult<TReply>> ToReply { get; init; } =
         static (_, _) => new TReply();
 
@@ -44,12 +58,6 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     /// cannot fail the request, because the command has taken effect.
     /// </summary>
     public Func<TRequest, TReply, OperationCall, Task>? AddWarning { get; init; }
-
-    /// <summary>
-    /// Returns the command that takes back a successful result, or null if the result may stand. It is used when a
-    /// client without a session has stopped waiting, and therefore never learns of the result.
-    /// </summary>
-    public Func<TRequest, CommandResult, Command?> FindUndo { get; init; } = static (_, _) => null;
 
     /// <summary>
     /// Submits the command of a unary call and creates the reply. Set it for a call that may keep waiting after its
@@ -89,7 +97,7 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
             return result.Error;
         }
 
-        var reply = ToReply(request, result.Value);
+        var reply = _translation?.ToReply(command, result.Value) ?? ToReply(request, result.Value);
         if (CompleteReply is not null && !reply.IsError)
         {
             reply = await CompleteAsync(request, reply.Value, call);

@@ -45,7 +45,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
-        var frame = CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame, index => new RequestItem
+        var frame = CreateNextRequestFrame(FramePlanner.MaxItemsPerFrame, index => new RequestItem
         {
             RequestNumber = ulong.MaxValue - (ulong)index,
             Next = new()
@@ -59,7 +59,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
         Assert.InRange(frame.CalculateSize(), 400 * 1024, RequestStream.MaxRequestFrameBytes);
         var result = await _rawGrpcClient.CallAsync(SessionServicePath + "Execute", frame);
         Assert.Equal(
-            (0, RequestStream.MaxItemsPerRequestFrame),
+            (0, FramePlanner.MaxItemsPerFrame),
             (
                 result.StatusCode,
                 result.ResponseMessages.Sum(message => ExecuteResponse.Parser.ParseFrom(message).Items.Count)
@@ -72,7 +72,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     {
         var result = await _rawGrpcClient.CallAsync(
             SessionServicePath + "Execute",
-            CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame + 1, index => new RequestItem
+            CreateNextRequestFrame(FramePlanner.MaxItemsPerFrame + 1, index => new RequestItem
             {
                 RequestNumber = (ulong)index + 1,
                 Next = new() { Name = "limit:items" },

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
@@ -31,16 +33,79 @@ public sealed class RequestStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Large_and_traced_requests_get_their_own_entries_and_keep_their_order()
+    public async Task Large_requests_get_their_own_entries_and_keep_their_order()
     {
         var (small, large) = (Publish(bytes: 1), Publish(bytes: 2000));
-        var traced = new RequestItem(small) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" };
         var before = await GetAppliedIndexAsync();
 
-        var replies = await ExecuteAsync([small, small, large, small, small, traced, small, small]);
+        var replies = await ExecuteAsync([small, small, large, large, small, small, large, small]);
 
         Assert.Equal(Enumerable.Range(1, 8), replies.Select(reply => (int)reply.Publish.First));
-        Assert.Equal(before + 5, await GetAppliedIndexAsync());
+        Assert.Equal(before + 6, await GetAppliedIndexAsync());
+    }
+
+    [Fact]
+    public async Task Traced_requests_share_an_entry_and_each_gets_its_own_span()
+    {
+        var traceId = ActivityTraceId.CreateRandom();
+        ConcurrentQueue<Activity> spans = [];
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Ordo",
+            Sample = (ref options) =>
+                options.Parent.TraceId == traceId ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        RequestItem[] items = [Next("a"), Next("a"), Next("missing"), Next("a"), Publish(bytes: 1)];
+        items[2].Next.MustExist = true;
+        foreach (var index in (int[])[1, 2, 3, 4])
+        {
+            var flags = index == 3 ? "00" : "01";
+            items[index].TraceParent = $"00-{traceId}-{index:x16}-{flags}";
+        }
+
+        var before = await GetAppliedIndexAsync();
+
+        await ExecuteAsync(items);
+
+        Assert.Equal(before + 1, await GetAppliedIndexAsync());
+        Assert.Equal(
+            [
+                ($"{1:x16}", "ordo.next", ActivityStatusCode.Unset),
+                ($"{2:x16}", "ordo.next", ActivityStatusCode.Error),
+                ($"{4:x16}", "ordo.publish", ActivityStatusCode.Unset),
+            ],
+            spans
+                .Where(span => span.TraceId == traceId)
+                .Select(span => ($"{span.ParentSpanId}", span.OperationName, span.Status))
+        );
+    }
+
+    [Fact]
+    public async Task Invalid_request_does_not_divide_the_batch_of_its_neighbors()
+    {
+        var before = await GetAppliedIndexAsync();
+
+        var replies = await ExecuteAsync([Next("a"), Next("a b"), Next("a")]);
+
+        Assert.Equal(["1", "invalid", "2"], replies.Select(reply => reply.Problem?.Code ?? $"{reply.Next.First}"));
+        Assert.Equal(before + 1, await GetAppliedIndexAsync());
+    }
+
+    [Fact]
+    public async Task Group_with_one_invalid_request_is_rejected_before_it_reaches_the_log()
+    {
+        var valid = new NextRequest { Name = "a", IdempotencyKey = "key" };
+        NextRequest[] invalid = [new(valid) { IdempotencyKey = "" }, new(valid) { Series = "B" }];
+        var before = await GetAppliedIndexAsync();
+
+        var replies = await ExecuteAsync(
+            invalid.Select(request => new RequestItem { NextGroup = new() { Requests = { valid, request } } })
+        );
+
+        Assert.Equal(["invalid", "invalid"], replies.Select(reply => reply.Problem?.Code));
+        Assert.Equal(before, await GetAppliedIndexAsync());
     }
 
     [Fact]

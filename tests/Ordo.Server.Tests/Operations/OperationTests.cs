@@ -427,7 +427,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             Sequences.CreateSequenceAsync(request, Options).ResponseAsync
         );
         Assert.Equal("Invalid period. Use a name such as 2026.", failure.Status.Detail);
-        var denial = Caller.CreateForbiddenError("The user", StateMachine.Permission.Read, text);
+        var denial = AccessErrors.Forbidden("The user", StateMachine.Permission.Read, text);
         Assert.InRange(denial.Message.Length, 1, 500);
     }
 

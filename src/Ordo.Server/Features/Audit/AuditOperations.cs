@@ -32,7 +32,7 @@ internal static class AuditOperations
         if (state.Audit.ReadPage(call.Caller.Principal, query, Page.GetSize(request.Limit)) is not { } page)
         {
             var target = request.Name.Length > 0 ? request.Name : AuditRules.TopicName;
-            return Caller.CreateForbiddenError("The user", Permission.Read, target);
+            return AccessErrors.Forbidden("The user", Permission.Read, target);
         }
 
         return new ListAuditRecordsResponse

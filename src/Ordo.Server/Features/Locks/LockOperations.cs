@@ -11,21 +11,9 @@ namespace Ordo.Server.Features;
 internal static class LockOperations
 {
     private const int MaxListedWaiters = 100;
-    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    public static readonly CommandOperation<AcquireLockRequest, LockGrant> Acquire = new()
+    public static readonly CommandOperation<AcquireLockRequest, LockGrant> Acquire = new(LockTranslation.Acquire)
     {
-        Validate = request => ValidateLeaseId(request.LeaseId) ?? ValidateWait(request.Wait, MaxWait),
-        ToCommand = request => new AcquireLockCommand(
-            request.Name,
-            request.LeaseId,
-            Enqueue: request.Enqueue || request.Wait?.ToMs() > 0,
-            request.HasMaxHolders ? ToInt32(request.MaxHolders) : 1,
-            request.Value,
-            request.HoldAtLeast?.ToMs() ?? 0
-        ),
-        ToReply = (request, result) => ToGrant(request.Name, result.GetPayload<ClaimedLock>().Token),
-        FindUndo = FindUnwantedGrant,
         SubmitAndWait = AcquireAsync,
     };
 
@@ -34,15 +22,13 @@ internal static class LockOperations
         Target = request => request.Name,
         Validate = request =>
             LockRules.ValidateName(request.Name)
-            ?? ValidateLeaseId(request.LeaseId)
-            ?? ValidateWait(request.Wait, MaxWait),
+            ?? LockTranslation.ValidateLeaseId(request.LeaseId)
+            ?? ValidateWait(request.Wait, LockTranslation.MaxWait),
         Run = GetGrantAsync,
     };
 
-    public static readonly CommandOperation<ReleaseLockRequest, Empty> Release = new()
+    public static readonly CommandOperation<ReleaseLockRequest, Empty> Release = new(LockTranslation.Release)
     {
-        Validate = request => ValidateLeaseId(request.LeaseId),
-        ToCommand = request => new ReleaseLockCommand(request.Name, request.LeaseId),
         HasPriority = true,
     };
 
@@ -61,7 +47,8 @@ internal static class LockOperations
     public static readonly ActionOperation<WatchLockRequest, LockStatus> Watch = new(Permission.Read)
     {
         Target = request => request.Name,
-        Validate = request => LockRules.ValidateName(request.Name) ?? ValidateWait(request.Wait, MaxWait),
+        Validate = request =>
+            LockRules.ValidateName(request.Name) ?? ValidateWait(request.Wait, LockTranslation.MaxWait),
         Run = WatchAsync,
     };
 
@@ -73,25 +60,6 @@ internal static class LockOperations
         ToItem = (row, state, call) => ToStatus(row, maxHolders: 1, maxWaiters: 0, state, call),
         ToReply = page => new() { Locks = { page.Items }, NextAfter = page.NextAfter },
     };
-
-    /// <param name="token">The fencing token, or 0 for a waiter.</param>
-    private static LockGrant ToGrant(string name, ulong token) =>
-        token == 0 ? new() { Name = name } : new() { Name = name, Token = token };
-
-    private static string? ValidateLeaseId(ulong id) =>
-        id == 0 ? "The field 'leaseId' is missing or 0. Create a lease first, and send its ID." : null;
-
-    /// <summary>
-    /// Returns the command that gives up a lock which this very request has been granted. A request that has asked to
-    /// join the queue keeps its claim, and so does one whose lease already held the lock.
-    /// </summary>
-    private static WithdrawLockClaimCommand? FindUnwantedGrant(AcquireLockRequest request, CommandResult result)
-    {
-        var (token, requestPosition) = result.GetPayload<ClaimedLock>();
-        return !request.Enqueue && token == requestPosition
-            ? new WithdrawLockClaimCommand(request.Name, request.LeaseId, requestPosition)
-            : null;
-    }
 
     private static async Task<OperationResult<LockGrant>> AcquireAsync(
         AcquireLockRequest request,
@@ -106,14 +74,19 @@ internal static class LockOperations
             return result.Error;
         }
 
-        if (call.Cancellation.IsCancellationRequested && FindUnwantedGrant(request, result.Value) is { } undo)
+        // A request that has asked to join the queue keeps its claim.
+        if (
+            call.Cancellation.IsCancellationRequested
+            && !request.Enqueue
+            && LockTranslation.FindUndo((AcquireLockCommand)command, result.Value) is { } undo
+        )
         {
             return await UndoAcquireAsync(undo, call, LockErrors.LockHeld(request.Name));
         }
 
         var (token, requestPosition) = result.Value.GetPayload<ClaimedLock>();
         return token != 0 || request.Enqueue
-            ? ToGrant(request.Name, token)
+            ? LockTranslation.ToGrant(request.Name, token)
             : await WaitInQueueAsync(request, requestPosition, call);
     }
 
@@ -150,7 +123,7 @@ internal static class LockOperations
 
         if (!found.IsError && found.Value.IsGranted && !call.Cancellation.IsCancellationRequested)
         {
-            return ToGrant(name, found.Value.Token);
+            return LockTranslation.ToGrant(name, found.Value.Token);
         }
 
         var undo = new WithdrawLockClaimCommand(name, leaseId, requestPosition);
@@ -188,7 +161,7 @@ internal static class LockOperations
             state => FindClaim(state, request.Name, request.LeaseId, call.Caller.User),
             isFinal: claim => claim.IsGranted
         );
-        return found.IsError ? found.Error : ToGrant(request.Name, found.Value.Token);
+        return found.IsError ? found.Error : LockTranslation.ToGrant(request.Name, found.Value.Token);
     }
 
     private static Task<OperationResult<LockStatus>> WatchAsync(WatchLockRequest request, OperationCall call) =>

@@ -2,7 +2,6 @@ using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace Ordo.Server.Features;
@@ -17,18 +16,10 @@ internal static class SequenceOperations
         "The request does not say which numbers are in use. Send the used numbers, state that there are none, or "
         + "state that your complete records omit the sequence.";
 
-    public static readonly CommandOperation<NextRequest, NextResponse> Next = new()
-    {
-        Validate = ValidateNext,
-        ToCommand = ToNextCommand,
-        ToReply = (request, result) => SequenceMapper.ToNextResponse(request.Name, result),
-    };
+    public static readonly CommandOperation<NextRequest, NextResponse> Next = new(SequenceTranslation.Next);
 
-    public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
+    public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new(SequenceTranslation.Create)
     {
-        Validate = ValidateCreation,
-        ToCommand = request => ToCreateCommand(request.Name, request),
-        ToReply = (request, result) => SequenceMapper.ToCreated(request.Name, result.GetPayload<SequenceSettings>()),
         CompleteReply = (_, reply, state, _) => SequenceMapper.AddDetails(reply, state),
         LogsFailure = true,
     };
@@ -74,10 +65,7 @@ internal static class SequenceOperations
         ToCommand = request => new ExpireSequenceKeysCommand(request.Name),
     };
 
-    public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new()
-    {
-        ToCommand = request => new DeleteSequenceCommand(request.Name, request.Purge),
-    };
+    public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new(SequenceTranslation.Delete);
 
     public static readonly ReadOperation<GetIdempotencyKeyRequest, NextResponse> GetIdempotencyKey = new(
         Permission.Read
@@ -139,75 +127,6 @@ internal static class SequenceOperations
         ToCommand = _ => new ResumeNewNamesCommand(),
         ToReply = (_, result) => ToResumeResponse(result),
     };
-
-    private static string? ValidateNext(NextRequest request) =>
-        request switch
-        {
-            { HasSeries: true, HasDate: false } =>
-                "A number of a series needs the date of its document. Send a date such as 2026-12-31.",
-            { HasReference: true, HasDate: false } =>
-                "Only a document number can have a reference. Use a sequence with a format, and send a date.",
-            _ => null,
-        };
-
-    /// <remarks>A malformed date becomes the default date, which the command's validation rejects.</remarks>
-    private static Command ToNextCommand(NextRequest request)
-    {
-        var count = request.HasCount ? ToInt32(request.Count) : 1;
-        var key = request.HasIdempotencyKey ? request.IdempotencyKey : null;
-        return request.HasDate
-            ? new IssueNumbersCommand(
-                request.Name,
-                RegisterMapper.ParseDate(request.Date) ?? default,
-                count,
-                key,
-                request.Series,
-                request.HasReference ? request.Reference : null
-            )
-            : new NextIdsCommand(request.Name, count, CreateIfMissing: !request.MustExist, key);
-    }
-
-    private static string? ValidateCreation(CreateSequenceRequest request)
-    {
-        var hasRegisterSettings =
-            request.Period is not (NumberPeriod.Unspecified or NumberPeriod.Never)
-            || request.HasYearStart
-            || request.Chronological
-            || request.HasMaxLength
-            || request.PeriodStartIds.Count > 0;
-        return request switch
-        {
-            { HasFormat: false } when hasRegisterSettings =>
-                "The fields period, yearStart, chronological, maxLength and periodStartIds need a format. Omit them, "
-                    + "or set the field format to a template, such as INV-{yyyy}-{id:00000}.",
-            { HasFormat: true, HasStep: true, Step: not 1 } =>
-                "A sequence with a format always counts up by 1, so leave out step from the request.",
-            { HasMaxLength: true, MaxLength: 0 } =>
-                $"Invalid maxLength 0. Use 1 to {NumberFormat.MaxNumberLength}, or omit it.",
-            _ => ValidateEnum(request.Period),
-        };
-    }
-
-    private static Command ToCreateCommand(string name, CreateSequenceRequest request)
-    {
-        var start = request.HasStart ? request.Start : 1;
-        var keyRetentionMs = request.KeyRetention?.ToMs();
-        if (!request.HasFormat)
-        {
-            return new CreateSequenceCommand(name, start, request.HasStep ? request.Step : 1, keyRetentionMs);
-        }
-
-        return new CreateRegisterCommand(
-            name,
-            request.Format,
-            RegisterMapper.ToPeriodRule(request),
-            request.Chronological,
-            start,
-            keyRetentionMs,
-            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary(),
-            ToInt32(request.MaxLength)
-        );
-    }
 
     private static OperationResult<Sequence> Find(string name, IStateView state) =>
         state.Sequences.TryGet(name, out var sequence)
@@ -304,7 +223,8 @@ internal static class SequenceOperations
 
     private static string? ValidateDefinition(PreviewResumeRequest request) =>
         request.Definition is { } definition
-            ? ValidateCreation(definition) ?? ToCreateCommand(request.Name, definition).Validate()
+            ? SequenceTranslation.ValidateCreation(definition)
+                ?? SequenceTranslation.ToCreateCommand(request.Name, definition).Validate()
             : null;
 
     private static OperationResult<PreviewResumeResponse> ReadResumePreview(
@@ -313,7 +233,9 @@ internal static class SequenceOperations
     )
     {
         var command = ToResumeCommand(request.Name, request.Used, request.Omitted);
-        var creation = request.Definition is { } definition ? ToCreateCommand(request.Name, definition) : null;
+        var creation = request.Definition is { } definition
+            ? SequenceTranslation.ToCreateCommand(request.Name, definition)
+            : null;
         var preview = state.Registers.PreviewResume(command, creation, request.EarlierSeries);
         return preview.Rejection is { } rejection
             ? CommandErrors.FromResult(rejection, command)

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
-using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -18,20 +17,7 @@ internal static class MessageOperations
     /// </summary>
     public static readonly TimeSpan MaxWait = ProtocolLimits.MaxMessageWait;
 
-    private const int MessageObjectBytes = 320;
-    private const int HeaderObjectBytes = 200;
-
-    public static readonly CommandOperation<PublishRequest, PublishResponse> Publish = new()
-    {
-        ToCommand = request => new PublishCommand(
-            request.Name,
-            ToContents(request),
-            CreateIfMissing: !request.MustExist,
-            request.HasIdempotencyKey ? request.IdempotencyKey : null,
-            request.HasExpectedOffset ? request.ExpectedOffset : null
-        ),
-        ToReply = (request, result) => ToPublished(request.Name, result),
-    };
+    public static readonly CommandOperation<PublishRequest, PublishResponse> Publish = new(TopicTranslation.Publish);
 
     public static readonly ActionOperation<ReadMessagesRequest, MessagePage> Read = new(Permission.Read)
     {
@@ -50,51 +36,6 @@ internal static class MessageOperations
         Validate = request => TopicRules.ValidateName(request.Name) ?? MessageRead.ValidateStart(request.Start),
         Run = (request, call, cancellation) => new Subscription(request, call).RunAsync(cancellation),
     };
-
-    /// <summary>Returns how much memory messages hold besides their data and the text of headers.</summary>
-    public static long EstimateObjectBytes(PublishRequest request)
-    {
-        long bytes = 0;
-        for (var i = 0; i < request.Messages.Count; i++)
-        {
-            var message = request.Messages[i];
-            bytes += MessageObjectBytes + (CallMemory.CopiesPerMessage * message.ContentType.Length);
-            bytes += (long)HeaderObjectBytes * message.Headers.Count;
-        }
-
-        return bytes;
-    }
-
-    private static PublishResponse ToPublished(string name, in CommandResult result)
-    {
-        var offsets = result.GetPayload<PublishedOffsets>();
-        var response = new PublishResponse
-        {
-            Name = name,
-            First = offsets.FirstOffset,
-            Last = offsets.LastOffset,
-        };
-        if (offsets.KeyRetentionEndsAtMs != 0)
-        {
-            response.KeyRetentionEndsAt = ProtobufTime.ToTimestamp(offsets.KeyRetentionEndsAtMs);
-            response.Replayed = result.IsReplayedByIdempotencyKey;
-        }
-
-        return response;
-    }
-
-    private static MessageContent[] ToContents(PublishRequest request)
-    {
-        var contents = new MessageContent[request.Messages.Count];
-        for (var i = 0; i < contents.Length; i++)
-        {
-            var message = request.Messages[i];
-            var headers = message.Headers.Count == 0 ? null : message.Headers;
-            contents[i] = new MessageContent(message.Data.Memory, message.ContentType, headers);
-        }
-
-        return contents;
-    }
 
     private static async Task<OperationResult<MessagePage>> ReadAsync(ReadMessagesRequest request, OperationCall call)
     {

@@ -9,19 +9,8 @@ namespace Ordo.Server.Features;
 /// <summary>Manages topics.</summary>
 internal static class TopicOperations
 {
-    public static readonly CommandOperation<CreateTopicRequest, Topic> Create = new()
+    public static readonly CommandOperation<CreateTopicRequest, Topic> Create = new(TopicTranslation.Create)
     {
-        Validate = request => ValidateLimits(request.Retention),
-        ToCommand = request => new CreateTopicCommand(
-            request.Name,
-            ToRetention(request.Retention ?? new()),
-            request.KeyRetention?.ToMs()
-        ),
-        ToReply = (request, result) =>
-            new Topic(ToDeletedTopic(request.Name))
-            {
-                AlreadyExisted = result.GetPayload<CreatedTopic>().AlreadyExisted,
-            },
         CompleteReply = (request, reply, state, _) =>
             state.Topics.Find(request.Name) is { } topic
                 ? new Topic(ToTopic(topic)) { AlreadyExisted = reply.AlreadyExisted }
@@ -45,17 +34,8 @@ internal static class TopicOperations
         ToReply = page => new() { Topics = { page.Items }, NextAfter = page.NextAfter },
     };
 
-    public static readonly CommandOperation<UpdateTopicRequest, Topic> Update = new()
+    public static readonly CommandOperation<UpdateTopicRequest, Topic> Update = new(TopicTranslation.Update)
     {
-        Validate = request => ValidateLimits(request.Retention) ?? ValidateClear(request),
-        ToCommand = request => new UpdateRetentionCommand(
-            request.Name,
-            GetNewLimit(request, RetentionLimit.MaxMessages),
-            GetNewLimit(request, RetentionLimit.MaxBytes),
-            GetNewLimit(request, RetentionLimit.MaxAge),
-            request.KeyRetention?.ToMs()
-        ),
-        ToReply = (request, _) => ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
     };
 
@@ -64,10 +44,7 @@ internal static class TopicOperations
         ToCommand = request => new ExpireTopicKeysCommand(request.Name),
     };
 
-    public static readonly CommandOperation<DeleteTopicRequest, Empty> Delete = new()
-    {
-        ToCommand = request => new DeleteTopicCommand(request.Name),
-    };
+    public static readonly CommandOperation<DeleteTopicRequest, Empty> Delete = new(TopicTranslation.Delete);
 
     public static readonly CommandOperation<TrimTopicRequest, Topic> Trim = new()
     {
@@ -77,51 +54,12 @@ internal static class TopicOperations
                 ? "Invalid topicId 0. Use the ID from an earlier response, or omit it."
                 : null,
         ToCommand = request => new TrimTopicCommand(request.Name, request.Before, request.TopicId),
-        ToReply = (request, _) => ToDeletedTopic(request.Name),
+        ToReply = (request, _) => TopicTranslation.ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
     };
 
-    private static string? ValidateLimits(TopicRetention? retention) =>
-        Enum.GetValues<RetentionLimit>().Any(limit => GetLimit(retention, limit) <= 0)
-            ? "A retention limit must be positive. For no limit, omit it from a new topic, or clear it in an update."
-            : null;
-
-    private static string? ValidateClear(UpdateTopicRequest request) =>
-        request.Clear.Distinct().Count(limit => CanClear(request, limit)) < request.Clear.Count
-            ? "Invalid clear. List each retention limit at most once, and only if the request does not also set it."
-            : null;
-
-    private static bool CanClear(UpdateTopicRequest request, RetentionLimit limit) =>
-        limit != RetentionLimit.Unspecified && Enum.IsDefined(limit) && GetLimit(request.Retention, limit) is null;
-
-    private static long? GetLimit(TopicRetention? retention, RetentionLimit limit) =>
-        (limit, retention) switch
-        {
-            (RetentionLimit.MaxMessages, { HasMaxMessages: true }) => retention.MaxMessages,
-            (RetentionLimit.MaxBytes, { HasMaxBytes: true }) => retention.MaxBytes,
-            (RetentionLimit.MaxAge, { MaxAge: { } age }) => age.ToMs(),
-            _ => null,
-        };
-
-    /// <summary>Returns null to keep the limit. The state stores the absence of a limit as 0.</summary>
-    private static long? GetNewLimit(UpdateTopicRequest request, RetentionLimit limit) =>
-        request.Clear.Contains(limit) ? 0 : GetLimit(request.Retention, limit);
-
-    /// <summary>Creates the reply to a successful command whose topic was deleted before it could be read.</summary>
-    private static Topic ToDeletedTopic(string name) =>
-        new()
-        {
-            Name = name,
-            FirstOffset = 1,
-            Retention = new(),
-            KeyRetention = new(),
-        };
-
     private static OperationResult<Topic> Find(string name, IStateView state) =>
         state.Topics.Find(name) is { } topic ? ToTopic(topic) : TopicErrors.TopicNotFound(name);
-
-    private static StateMachine.TopicRetention ToRetention(TopicRetention retention) =>
-        new(retention.MaxMessages, retention.MaxBytes, retention.MaxAge?.ToMs() ?? 0);
 
     private static Topic ToTopic(TopicDescription topic) =>
         new Topic

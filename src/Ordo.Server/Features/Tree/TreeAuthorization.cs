@@ -68,6 +68,6 @@ internal static class TreeAuthorization
         return Check() is null ? null : await caller.CatchUpSharedAsync() ?? Check();
 
         OperationError? Check() =>
-            GetAccess(caller, AclIdentity.Anyone) is { } access ? findDenial(access) : Caller.UnauthenticatedError;
+            GetAccess(caller, AclIdentity.Anyone) is { } access ? findDenial(access) : AccessErrors.Unauthenticated;
     }
 }

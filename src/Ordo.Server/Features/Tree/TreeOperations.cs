@@ -170,7 +170,7 @@ internal static class TreeOperations
         var (tree, changedPosition) = call.Member.TreeFeed.Current;
         if (TreeAuthorization.GetAccess(call.Caller, AclIdentity.Anyone) is not { } access)
         {
-            return Caller.UnauthenticatedError;
+            return AccessErrors.Unauthenticated;
         }
 
         return createReply(new TreeRead(tree, Math.Max(confirmed.Value, changedPosition), access));

@@ -156,7 +156,7 @@ internal static class UserOperations
         caller.User switch
         {
             { } user => new GetCurrentUserResponse { User = ToUser(user) },
-            null when caller.MustAuthenticate => Caller.UnauthenticatedError,
+            null when caller.MustAuthenticate => AccessErrors.Unauthenticated,
             null => new GetCurrentUserResponse(),
         };
 

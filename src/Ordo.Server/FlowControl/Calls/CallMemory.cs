@@ -8,8 +8,8 @@ internal sealed class CallMemory(Flow flow, FairPool.Reservation reservation, Ca
     /// <summary>The memory of Kestrel's stream, the handler's state, and a small request and reply.</summary>
     public const int BaseBytes = 16 * 1024;
 
-    /// <summary>A request or reply exists as received or sent bytes, as objects, and in the log or the state.</summary>
-    public const int CopiesPerMessage = 3;
+    /// <inheritdoc cref="RequestMemory.CopiesPerMessage"/>
+    public const int CopiesPerMessage = RequestMemory.CopiesPerMessage;
 
     /// <summary>
     /// The small objects of a parsed request are charged this many times their size. A command copies them, and garbage

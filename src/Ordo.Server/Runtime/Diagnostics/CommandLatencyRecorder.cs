@@ -14,9 +14,9 @@ internal sealed class CommandLatencyRecorder(
 {
     private const string RejectedErrorType = "rejected";
 
-    /// <summary>Returns the operation name that metrics and traces use for a command.</summary>
-    public static string GetOperationName(Command command) =>
-        command switch
+    /// <summary>Returns the operation name that metrics and traces use for one request of a command.</summary>
+    public static string GetOperationName(Command command, int requestIndex) =>
+        (command is BatchCommand batch ? batch.Items[requestIndex].Command : command) switch
         {
             NextIdsCommand or NextGroupCommand { Requests: [NextIdsCommand, ..] } => "next",
             PublishCommand => "publish",
@@ -59,11 +59,8 @@ internal sealed class CommandLatencyRecorder(
     private static bool IsRejected(CommandResult result) =>
         result.Status != CommandStatus.Ok || (result.Payload is GroupResults group && group.Results.Any(IsRejected));
 
-    private void Record(int requestIndex, string? errorType)
-    {
-        var request = command is BatchCommand batch ? batch.Items[requestIndex].Command : command;
-        metrics.RecordRequestDuration(GetOperationName(request), errorType, startedAt);
-    }
+    private void Record(int requestIndex, string? errorType) =>
+        metrics.RecordRequestDuration(GetOperationName(command, requestIndex), errorType, startedAt);
 }
 
 /// <summary>Records the duration of a linearizable read, and then passes its outcome to the caller.</summary>

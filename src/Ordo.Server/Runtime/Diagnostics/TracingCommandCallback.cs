@@ -4,12 +4,13 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Adds a span for a command to the caller's trace, and then passes its outcome to the caller.</summary>
-/// <remarks>The span is created when the command ends, so it never becomes the caller's current activity.</remarks>
+/// <summary>Adds a span for each traced request of a command, and then passes the outcome to the caller.</summary>
+/// <remarks>A span is created when the command ends, so it never becomes the caller's current activity.</remarks>
+/// <param name="parents">The trace context of each request. Only a recorded one gets a span.</param>
 internal sealed class TracingCommandCallback(
     ICommandCallback caller,
-    string operation,
-    ActivityContext parent,
+    Command command,
+    ActivityContext[] parents,
     int member,
     TimeProvider clock
 ) : ICommandCallback
@@ -20,20 +21,38 @@ internal sealed class TracingCommandCallback(
 
     public static bool HasListeners => Source.HasListeners();
 
+    public static bool IsRecorded(in ActivityContext trace) => (trace.TraceFlags & ActivityTraceFlags.Recorded) != 0;
+
     public void OnCompleted(in CommandResult result, ulong position)
     {
-        EmitSpan(result.Status == CommandStatus.Ok ? null : $"{result.Status}");
+        for (var i = 0; i < parents.Length; i++)
+        {
+            var status = result.ForRequest(i).Status;
+            EmitSpan(i, status == CommandStatus.Ok ? null : $"{status}");
+        }
+
         caller.OnCompleted(result, position);
     }
 
     public void OnFailed(in Failure failure)
     {
-        EmitSpan(failure.Reason);
+        for (var i = 0; i < parents.Length; i++)
+        {
+            EmitSpan(i, failure.Reason);
+        }
+
         caller.OnFailed(failure);
     }
 
-    private void EmitSpan(string? error)
+    private void EmitSpan(int requestIndex, string? error)
     {
+        var parent = parents[requestIndex];
+        if (!IsRecorded(parent))
+        {
+            return;
+        }
+
+        var operation = CommandLatencyRecorder.GetOperationName(command, requestIndex);
         var current = Activity.Current;
         try
         {

@@ -267,20 +267,34 @@ internal sealed class MemberHost : IAsyncDisposable
             return error;
         }
 
+        var isTraced = TracingCommandCallback.IsRecorded(trace) && TracingCommandCallback.HasListeners;
+        SubmitValidated(caller, principal, command, session, timeout, isTraced ? [trace] : null);
+        return null;
+    }
+
+    /// <summary>Works like <see cref="TrySubmit"/>, for a command and a session that are known to be valid.</summary>
+    /// <param name="traces">The trace context of each request in the command, or null to record no spans.</param>
+    public void SubmitValidated(
+        ICommandCallback caller,
+        Principal principal,
+        Command command,
+        SessionRequestId? session,
+        TimeSpan timeout,
+        ActivityContext[]? traces
+    )
+    {
         var now = Clock.GetInstant();
         if (Metrics.IsRequestTimingEnabled)
         {
             caller = new CommandLatencyRecorder(caller, command, now, Metrics);
         }
 
-        if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && TracingCommandCallback.HasListeners)
+        if (traces is not null)
         {
-            var operation = CommandLatencyRecorder.GetOperationName(command);
-            caller = new TracingCommandCallback(caller, operation, trace, Id, Clock);
+            caller = new TracingCommandCallback(caller, command, traces, Id, Clock);
         }
 
         _gateway.Submit(new SubmitCommandInput(caller, command, session, now + timeout, principal));
-        return null;
     }
 
     /// <summary>Reads the state, either locally or linearizably.</summary>

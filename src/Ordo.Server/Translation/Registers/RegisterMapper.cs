@@ -1,6 +1,5 @@
 using System.Globalization;
 using Ordo.Protocol.V1;
-using Ordo.Server.Json;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -13,7 +12,9 @@ internal static class RegisterMapper
 
     public static PeriodRule ToPeriodRule(CreateSequenceRequest request) =>
         PeriodRule.Parse(
-            request.Period is NumberPeriod.Unspecified or NumberPeriod.Never ? null : ApiJson.GetName(request.Period),
+            request.Period is NumberPeriod.Unspecified or NumberPeriod.Never
+                ? null
+                : request.Period.ToString().ToLowerInvariant(),
             request.HasYearStart ? request.YearStart : null
         );
 

@@ -11,7 +11,7 @@ internal static class UserErrors
     public static OperationError? Find(in CommandResult result, Command command) =>
         result.Status switch
         {
-            CommandStatus.Unauthenticated => Caller.UnauthenticatedError,
+            CommandStatus.Unauthenticated => AccessErrors.Unauthenticated,
             CommandStatus.Forbidden => Forbidden(command),
             CommandStatus.UserNotFound => UserNotFound(((UserCommand)command).UserName),
             CommandStatus.UserExists => new(
@@ -55,6 +55,6 @@ internal static class UserErrors
         var (permission, name) = command.ExtraPermissions.LastOrDefault(
             (command.RequiredPermission, command.TargetName)
         );
-        return Caller.CreateForbiddenError("The user", permission, name);
+        return AccessErrors.Forbidden("The user", permission, name);
     }
 }

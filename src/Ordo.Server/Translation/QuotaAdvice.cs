@@ -23,7 +23,7 @@ internal static class QuotaAdvice
             return $"{owner} has reached its maximum count of {Describe(resource)}. {GetRemedy(resource, scope)}";
         }
 
-        var limit = $"{owner}'s {QuotaList.GetName(kind)} {(scope == QuotaScope.User ? "quota" : "budget")}";
+        var limit = $"{owner}'s {kind.ToString().ToLowerInvariant()} {(scope == QuotaScope.User ? "quota" : "budget")}";
         var cause = resource switch
         {
             QuotaResource.Audit => $"{limit} has no space for the audit record of this change. Only a cluster admin "

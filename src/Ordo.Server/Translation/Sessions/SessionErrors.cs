@@ -6,6 +6,9 @@ namespace Ordo.Server.Features;
 /// <summary>The part of <see cref="CommandErrors"/> for retries, by client session or idempotency key.</summary>
 internal static class SessionErrors
 {
+    public const string OwnSessionMessage =
+        "An item cannot have a session of its own. Set the session_id of the ExecuteRequest instead.";
+
     /// <summary>Returns null if the status belongs to another feature.</summary>
     public static OperationError? Find(in CommandResult result, Command command) =>
         result.Status switch
