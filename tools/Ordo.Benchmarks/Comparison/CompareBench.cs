@@ -21,7 +21,7 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         CancellationToken stop
     )
     {
-        if (!workloads.Any(workload => systems.Any(system => system.Supports(workload.Operation))))
+        if (workloads.All(workload => GetContestants(workload).Length == 0))
         {
             throw new CommandException("None of these systems supports these workloads. Add ordo to --systems.");
         }
@@ -29,31 +29,20 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         var rows = new List<ComparisonRow>();
         foreach (var workload in workloads)
         {
-            ComparedSystem[] compared = [.. systems.Where(system => system.Supports(workload.Operation))];
-            var results = compared.ToDictionary(system => system, _ => new RunResult[rounds]);
-            for (var round = 0; round < rounds; round++)
+            var contestants = GetContestants(workload);
+            var results = await RunRoundsAsync(contestants, rounds, duration, stop);
+            foreach (var contestant in contestants)
             {
-                foreach (var system in int.IsEvenInteger(round) ? compared : compared.Reverse())
-                {
-                    var result = await RunAsync(
-                        system,
-                        workload,
-                        clients => MeasureAsync(system, workload, clients, duration, stop),
-                        stop
-                    );
-                    results[system][round] = result;
-                    Console.Error.WriteLine(
-                        $"{workload.Name}, round {round + 1} of {rounds}, {system.Name}: "
-                            + $"{result.PerSecond:N0} per second, p99 {result.P99Ms:F1} ms"
-                    );
-                }
+                var first = workload.Baseline is null ? contestants[0] : contestant with { Workload = workload };
+                rows.Add(
+                    ComparisonRow.Create(
+                        contestant.Workload,
+                        contestant.System.Name,
+                        results[contestant],
+                        results[first]
+                    )
+                );
             }
-
-            rows.AddRange(
-                compared.Select(system =>
-                    ComparisonRow.Create(workload, system.Name, results[system], results[compared[0]])
-                )
-            );
         }
 
         Report(rows, ComparisonRow.WriteTable);
@@ -90,7 +79,14 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
     )
     {
         var warmUp = new[] { system.WarmUp, 10 * duration }.Min(); // A very short run only shows that a system works.
-        var send = CreateSender(workload, clients);
+        var spread = workload.Sequences > 1 ? new IdsBySequence(workload.Sequences, clients.Single()) : null;
+        var send = spread is null ? CreateSender(workload, clients) : _ => spread.RequestAsync();
+        using var tracing = workload.IsSampled is { } isSampled ? new RequestTracing(isSampled) : null;
+        if (tracing is not null)
+        {
+            send = RequestTracing.Wrap(send);
+        }
+
         if (workload.FixedRate is { } rate)
         {
             return await new FixedRateRun(send, rate).MeasureAsync(warmUp, duration, stop);
@@ -98,6 +94,7 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
 
         var run = new ClosedLoopRun(send, workload.Callers, ServerProcesses.GetUsage);
         var result = await run.MeasureAsync(warmUp, duration, stop);
+        ClosedLoopRun.ThrowIfViolated(spread?.FindViolation());
         if (workload.HasIdempotencyKeys)
         {
             await CheckRepeatedKeyAsync(clients[0]);
@@ -116,6 +113,53 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         {
             throw new CommandException("A repeated key used a second ID.");
         }
+    }
+
+    /// <summary>Returns what takes turns in each round. Only Ordo runs a workload that has a baseline.</summary>
+    private Contestant[] GetContestants(Workload workload)
+    {
+        if (workload.Baseline is not { } baseline)
+        {
+            var compared = systems.Where(system => system.Supports(workload.Operation));
+            return [.. compared.Select(system => new Contestant(system, workload))];
+        }
+
+        return
+        [
+            .. systems
+                .OfType<OrdoSystem>()
+                .SelectMany<OrdoSystem, Contestant>(ordo => [new(ordo, workload), new(ordo, baseline)]),
+        ];
+    }
+
+    private async Task<Dictionary<Contestant, RunResult[]>> RunRoundsAsync(
+        Contestant[] contestants,
+        int rounds,
+        TimeSpan duration,
+        CancellationToken stop
+    )
+    {
+        var results = contestants.ToDictionary(contestant => contestant, _ => new RunResult[rounds]);
+        for (var round = 0; round < rounds; round++)
+        {
+            foreach (var contestant in int.IsEvenInteger(round) ? contestants : contestants.Reverse())
+            {
+                var (system, workload) = contestant;
+                var result = await RunAsync(
+                    system,
+                    workload,
+                    clients => MeasureAsync(system, workload, clients, duration, stop),
+                    stop
+                );
+                results[contestant][round] = result;
+                Console.Error.WriteLine(
+                    $"{workload.Label}, round {round + 1} of {rounds}, {system.Name}: "
+                        + $"{result.PerSecond:N0} per second, p99 {result.P99Ms:F1} ms"
+                );
+            }
+        }
+
+        return results;
     }
 
     private async Task<T> RunAsync<T>(
@@ -143,7 +187,7 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         catch (Exception failure)
         {
             stop.ThrowIfCancellationRequested(); // Ctrl+C also stops the servers, which makes requests fail.
-            throw new CommandException($"The workload '{workload.Name}' failed on {system.Name}. {failure.Message}");
+            throw new CommandException($"The workload '{workload.Label}' failed on {system.Name}. {failure.Message}");
         }
         finally
         {
@@ -165,4 +209,6 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         writeTable(results);
         Console.Out.WriteLine("No ID was lost or duplicated in a completed interval.");
     }
+
+    private sealed record Contestant(ComparedSystem System, Workload Workload);
 }

@@ -10,9 +10,13 @@ internal static class CompareCommand
     public static CliCommand Create()
     {
         var allSystems = CreateSystems().ToDictionary(system => system.Name);
-        var allWorkloads = Workload.All.ToDictionary(workload => workload.Name);
+        var allWorkloads = Workload.All.ToLookup(workload => workload.Name);
         var systems = CreateChoiceOption("--systems", "The systems. Ratios refer to the first.", [.. allSystems.Keys]);
-        var workloads = CreateChoiceOption("--workloads", "The workloads.", [.. allWorkloads.Keys]);
+        var workloads = CreateChoiceOption(
+            "--workloads",
+            "The workloads.",
+            [.. allWorkloads.Select(group => group.Key)]
+        );
         var builds = new Option<FileInfo[]>("--builds")
         {
             Description = "Other ordo executables to add to the systems.",
@@ -69,7 +73,7 @@ internal static class CompareCommand
             }
 
             return bench.CompareAsync(
-                [.. parsed.GetRequiredValue(workloads).Select(name => allWorkloads[name])],
+                [.. parsed.GetRequiredValue(workloads).SelectMany(name => allWorkloads[name])],
                 (int)(parsed.GetValue(rounds) ?? (parsed.GetValue(quick) ? 1 : 3)),
                 duration ?? TimeSpan.FromSeconds(20),
                 stop

@@ -4,7 +4,9 @@ using Ordo.TestKit;
 namespace Ordo.Benchmarks.Comparison;
 
 /// <summary>Performs a workload's <see cref="Operation"/> once, through one client.</summary>
-/// <param name="key">The idempotency key, or the name of the lock. A plain ID or a message has none.</param>
+/// <param name="key">
+/// The idempotency key, the name of the lock, or the name of the sequence if there are several. Otherwise, it is empty.
+/// </param>
 /// <returns>The ID or the offset, counted from 1. A lock has none.</returns>
 internal delegate ValueTask<long?> Execute(string key);
 

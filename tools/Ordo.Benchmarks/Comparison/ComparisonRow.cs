@@ -19,7 +19,8 @@ internal sealed record RunResult(double PerSecond, double P50Ms, double P99Ms, d
 /// <summary>The results of one system in one workload.</summary>
 /// <param name="Ratio">
 /// The median of how many times better the first system was in each round. It compares the rates, or the 99th
-/// percentiles if the rate is fixed.
+/// percentiles if the rate is fixed. In the row of a <see cref="Comparison.Workload.Baseline"/>, the workload that is
+/// compared to it takes the place of the first system.
 /// </param>
 internal sealed record ComparisonRow(string Workload, string System, double Ratio, RunResult Median, RunResult[] Rounds)
 {
@@ -35,7 +36,7 @@ internal sealed record ComparisonRow(string Workload, string System, double Rati
             MedianOf(run => run.ServerCpuUs),
             MedianOf(run => run.ClientCpuUs)
         );
-        return new ComparisonRow(workload.Name, system, BenchmarkComparison.Median(ratios), median, rounds);
+        return new ComparisonRow(workload.Label, system, BenchmarkComparison.Median(ratios), median, rounds);
 
         double MedianOf(Func<RunResult, double> value) => BenchmarkComparison.Median(rounds.Select(value));
     }
@@ -60,7 +61,8 @@ internal sealed record ComparisonRow(string Workload, string System, double Rati
         table.WriteToConsole();
         Console.Out.WriteLine(
             "The values are medians of the rounds. The CPU times are those of all servers and of the clients, per "
-                + "request. A ratio above 1 means that the first system has a higher rate, or a lower p99 in 'latency'."
+                + "request. A ratio above 1 means that the first system has a higher rate, or a lower p99 in 'latency'. "
+                + "In 'traced' and 'sequences', the ratio divides the rate of a pair's first row by that of its second."
         );
     }
 }

@@ -39,6 +39,9 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
         var client = CreateClient();
         await client.GetSequence("connect").NextAsync(stop);
         var sequence = client.GetSequence("ids");
+        var sequences = IdsBySequence
+            .GetNames(workload.Sequences)
+            .ToDictionary(key => key, key => client.GetSequence(key));
         var topic = client.GetTopic("messages");
         if (workload.Operation == Operation.DocumentNumber)
         {
@@ -48,6 +51,8 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
 
         return workload.Operation switch
         {
+            Operation.PlainId when workload.Sequences > 1 => async key =>
+                await sequences[key].NextAsync(CancellationToken.None),
             Operation.PlainId => async _ => await sequence.NextAsync(CancellationToken.None),
             Operation.DocumentNumber => async key =>
                 (

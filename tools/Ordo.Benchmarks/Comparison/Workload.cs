@@ -32,13 +32,16 @@ internal sealed record Workload(
     int? FixedRate = null
 )
 {
+    public static Workload Plain { get; } = new("plain", Operation.PlainId, Clients: 1, CallersPerClient: 256);
+
     public static Workload Keyed { get; } = new("keyed", Operation.KeyedId, Clients: 1, CallersPerClient: 256);
 
     public static DateOnly DocumentDate { get; } = new(2026, 12, 31);
 
+    /// <summary>All workloads. Those that share a name are selected together.</summary>
     public static IReadOnlyList<Workload> All { get; } =
     [
-        new("plain", Operation.PlainId, Clients: 1, CallersPerClient: 256),
+        Plain,
         new("plain-4096", Operation.PlainId, Clients: 1, CallersPerClient: 4096),
         new("documents", Operation.DocumentNumber, Clients: 1, CallersPerClient: 256),
         Keyed,
@@ -51,7 +54,32 @@ internal sealed record Workload(
             Name = "latency",
             FixedRate = 1000,
         },
+        CreateTraced(Plain),
+        CreateTraced(Keyed),
+        Plain with
+        {
+            Name = "sequences",
+            Variant = "1,000",
+            Sequences = 1000,
+            Baseline = Plain with { Name = "sequences", Variant = "1" },
+        },
     ];
+
+    /// <summary>
+    /// The workload to which this one is compared on the same build of Ordo, or null to compare the systems.
+    /// </summary>
+    public Workload? Baseline { get; init; }
+
+    /// <summary>Distinguishes the workloads that share a name.</summary>
+    public string? Variant { get; init; }
+
+    /// <summary>Whether the trace of each request is sampled, or null if the application has no tracing.</summary>
+    public bool? IsSampled { get; init; }
+
+    /// <summary>The number of sequences over which plain IDs are spread.</summary>
+    public int Sequences { get; init; } = 1;
+
+    public string Label => Variant is null ? Name : $"{Name} ({Variant})";
 
     public int Callers => Clients * CallersPerClient;
 
@@ -65,4 +93,10 @@ internal sealed record Workload(
             Operation.Lock => $"lock-{caller}",
             _ => "",
         };
+
+    private static Workload CreateTraced(Workload ids)
+    {
+        var unsampled = ids with { Name = "traced", Variant = $"{ids.Name}, unsampled", IsSampled = false };
+        return unsampled with { Variant = $"{ids.Name}, sampled", IsSampled = true, Baseline = unsampled };
+    }
 }
