@@ -39,7 +39,7 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     /// <remarks>The state can change between this check and the command.</remarks>
     public Func<TRequest, IStateView, OperationError?>? CheckState { get; init; }
 
-    /// <summary>Creates the reply from a successful result if there is no translation. By default, it is empty.</summary>
+    /// <summary>Creates the reply to a success if there is no translation. By default, it is empty.</summary>
     public Func<TRequest, CommandResult, OperationResult<TReply>> ToReply { get; init; } =
         static (_, _) => new TReply();
 

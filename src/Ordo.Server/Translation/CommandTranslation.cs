@@ -16,6 +16,6 @@ internal sealed class CommandTranslation<TRequest, TReply>
     public required Func<TRequest, Command> ToCommand { get; init; }
 
     /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
-    /// <remarks>It does not get the request, because an in-process client may have reused that object by then.</remarks>
+    /// <remarks>It does not get the request, because an in-process client may have reused that object.</remarks>
     public Func<Command, CommandResult, TReply> ToReply { get; init; } = static (_, _) => new TReply();
 }

@@ -93,18 +93,53 @@ public sealed class RequestStreamTests : IAsyncLifetime
         Assert.Equal(before + 1, await GetAppliedIndexAsync());
     }
 
-    [Fact]
-    public async Task Group_with_one_invalid_request_is_rejected_before_it_reaches_the_log()
+    /// <param name="pattern">A plus is a valid request, and a minus is one with an empty key.</param>
+    [Theory]
+    [InlineData("++-+", "1 2 invalid 3", 1)]
+    [InlineData("-+-", "invalid 1 invalid", 1)]
+    [InlineData("--", "invalid invalid", 0)]
+    public async Task Invalid_request_of_a_group_fails_alone_also_in_a_retry(
+        string pattern,
+        string results,
+        int entries
+    )
     {
-        var valid = new NextRequest { Name = "a", IdempotencyKey = "key" };
-        NextRequest[] invalid = [new(valid) { IdempotencyKey = "" }, new(valid) { Series = "B" }];
+        var session = (ulong)(await _member.Api.SendAsync("POST", "/v1/sessions", "{}")).BodyJson["id"]!;
+        var group = KeyedGroup(pattern);
+        var alone = await ExecuteAsync([new() { Next = group.NextGroup.Requests[pattern.IndexOf('-')] }]);
         var before = await GetAppliedIndexAsync();
 
-        var replies = await ExecuteAsync(
-            invalid.Select(request => new RequestItem { NextGroup = new() { Requests = { valid, request } } })
-        );
+        var reply = Assert.Single(await ExecuteAsync([group], sessionId: session));
 
-        Assert.Equal(["invalid", "invalid"], replies.Select(reply => reply.Problem?.Code));
+        var parts = reply.NextGroup.Results;
+        Assert.Equal(results, string.Join(' ', parts.Select(part => part.Problem?.Code ?? $"{part.Next.Last}")));
+        Assert.Equal(alone[0].Problem, parts[pattern.IndexOf('-')].Problem);
+        Assert.Equal(before + entries, await GetAppliedIndexAsync());
+        Assert.Equal([reply], await ExecuteAsync([group], sessionId: session));
+    }
+
+    [Theory]
+    [InlineData("+-")]
+    [InlineData("+-+")]
+    public async Task Lost_session_fails_the_whole_group_although_a_request_is_invalid(string pattern)
+    {
+        var replies = await ExecuteAsync([KeyedGroup(pattern)], sessionId: 12345);
+
+        Assert.Equal("session-not-found", replies[0].Problem.Code);
+    }
+
+    [Fact]
+    public async Task Malformed_group_is_rejected_as_a_whole_before_it_reaches_the_log()
+    {
+        RequestItem[] groups = [KeyedGroup("-"), KeyedGroup("+-"), KeyedGroup("+-"), KeyedGroup("+-")];
+        groups[1].NextGroup.Requests[0].Count = 2;
+        groups[2].NextGroup.Requests[0].Name = "b";
+        groups[3].NextGroup.Requests[0].ClearIdempotencyKey();
+        var before = await GetAppliedIndexAsync();
+
+        var replies = await ExecuteAsync(groups);
+
+        Assert.Equal(Enumerable.Repeat("invalid", groups.Length), replies.Select(reply => reply.Problem?.Code));
         Assert.Equal(before, await GetAppliedIndexAsync());
     }
 
@@ -246,6 +281,14 @@ public sealed class RequestStreamTests : IAsyncLifetime
 
     private static RequestItem Next(string name) => new() { Next = new() { Name = name } };
 
+    private static RequestItem KeyedGroup(string pattern)
+    {
+        var requests = pattern.Select(
+            (sign, index) => new NextRequest { Name = "a", IdempotencyKey = sign == '+' ? $"key-{index}" : "" }
+        );
+        return new() { NextGroup = new() { Requests = { requests } } };
+    }
+
     private static RequestItem Publish(int bytes) =>
         new()
         {
@@ -260,7 +303,11 @@ public sealed class RequestStreamTests : IAsyncLifetime
         (long)(await _member.Api.GetAsync("/v1/cluster")).BodyJson["members"]![0]!["appliedIndex"]!;
 
     /// <summary>Sends the items as one frame, and returns their replies in the same order.</summary>
-    private async Task<List<ResponseItem>> ExecuteAsync(IEnumerable<RequestItem> items, Metadata? headers = null)
+    private async Task<List<ResponseItem>> ExecuteAsync(
+        IEnumerable<RequestItem> items,
+        Metadata? headers = null,
+        ulong? sessionId = null
+    )
     {
         var cancellation = TestContext.Current.CancellationToken;
         using var channel = _member.CreateGrpcChannel();
@@ -269,7 +316,13 @@ public sealed class RequestStreamTests : IAsyncLifetime
             cancellationToken: cancellation
         );
         var numbered = items.Select((item, index) => new RequestItem(item) { RequestNumber = (ulong)index + 1 });
-        await call.RequestStream.WriteAsync(new ExecuteRequest { Items = { numbered } }, cancellation);
+        var request = new ExecuteRequest { Items = { numbered } };
+        if (sessionId is { } id)
+        {
+            (request.SessionId, request.LowestPending) = (id, 1);
+        }
+
+        await call.RequestStream.WriteAsync(request, cancellation);
         await call.RequestStream.CompleteAsync();
         var frames = await call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation);
         return [.. frames.SelectMany(frame => frame.Items).OrderBy(reply => reply.RequestNumber)];

@@ -46,9 +46,9 @@ internal sealed class FrameSubmitter(OperationCall call, ReplyQueue replies)
                 call.Member.SecurityLog.Write(caller.Source, $"{item.RequestCase}", denial.Code, denial.Message);
             }
 
-            if (denial is not null || request.Violation is not null)
+            if (denial is not null || !request.IsValid)
             {
-                Reject(request, denial ?? OperationError.Invalid(request.Violation!));
+                Reject(request, denial is null ? request.ToRejection() : request.ToReply(denial));
             }
             else
             {
@@ -122,7 +122,7 @@ internal sealed class FrameSubmitter(OperationCall call, ReplyQueue replies)
         {
             if (!TrySubmitCommand(requests.Length == 1 ? batch : new RequestBatch([request])))
             {
-                EnqueueRejection(request, FlowController.BusyError);
+                EnqueueRejection(request, request.ToReply(FlowController.BusyError));
             }
         }
     }
@@ -147,19 +147,19 @@ internal sealed class FrameSubmitter(OperationCall call, ReplyQueue replies)
         return true;
     }
 
-    private void Reject(StreamRequest request, OperationError error)
+    private void Reject(StreamRequest request, ResponseItem reply)
     {
         if (replies.TryAccept(count: 1, out _))
         {
-            EnqueueRejection(request, error);
+            EnqueueRejection(request, reply);
         }
     }
 
-    private void EnqueueRejection(StreamRequest request, OperationError error)
+    private void EnqueueRejection(StreamRequest request, ResponseItem reply)
     {
-        request.Bytes = RequestMemory.BytesPerItem;
+        request.Bytes = RequestMemory.BytesPerItem * (reply.NextGroup?.Results.Count ?? 1);
         call.Memory?.Reservation.Add(request.Bytes);
-        replies.Enqueue([request], [request.ToReply(error)]);
+        replies.Enqueue([request], [reply]);
     }
 
     private sealed class ReplyCallback(OperationCall call, ReplyQueue replies, RequestBatch batch) : ICommandCallback

@@ -16,7 +16,8 @@ internal static class SequenceTranslation
         ToReply = (command, result) => SequenceMapper.ToNextResponse(command.TargetName, result),
     };
 
-    /// <summary>Several requests for <see cref="Next"/> as one command. One invalid request invalidates all.</summary>
+    /// <summary>Several requests for <see cref="Next"/> as one command.</summary>
+    /// <remarks>If the group or its command is invalid, try <see cref="PartlyInvalidGroup"/>.</remarks>
     public static readonly CommandTranslation<NextGroupRequest, NextGroupResponse> NextGroup = new()
     {
         Validate = ValidateGroup,
@@ -79,6 +80,12 @@ internal static class SequenceTranslation
         );
     }
 
+    /// <param name="request">The first request that the result answers.</param>
+    public static NextGroupResult ToGroupResult(Command request, in CommandResult result) =>
+        result.Status == CommandStatus.Ok
+            ? new() { Next = SequenceMapper.ToNextResponse(request.TargetName, result) }
+            : new() { Problem = CommandErrors.FromResult(result, request).ToProblem() };
+
     private static string? ValidateNext(NextRequest request) =>
         request switch
         {
@@ -140,14 +147,7 @@ internal static class SequenceTranslation
         for (var i = 0; i < results.Results.Count; i++)
         {
             var run = results.Results[i];
-            reply.Results.Add(
-                run.Status == CommandStatus.Ok
-                    ? new NextGroupResult { Next = SequenceMapper.ToNextResponse(group.TargetName, run) }
-                    : new NextGroupResult
-                    {
-                        Problem = CommandErrors.FromResult(run, group.Requests[requestIndex]).ToProblem(),
-                    }
-            );
+            reply.Results.Add(ToGroupResult(group.Requests[requestIndex], run));
             requestIndex += NextGroupCommand.CountRequests(run);
         }
 

@@ -12,6 +12,8 @@ namespace Ordo.Server.Features;
 internal sealed class StreamRequest
 {
     private readonly RequestKind _kind;
+    private readonly string? _violation;
+    private readonly PartlyInvalidGroup? _partlyInvalidGroup;
 
     /// <param name="frame">A frame that <see cref="FramePlanner.Validate"/> has accepted.</param>
     public StreamRequest(ExecuteRequest frame, RequestItem item)
@@ -29,11 +31,22 @@ internal sealed class StreamRequest
             RequestKind.ReleaseLock => Translate(LockTranslation.Release, item.ReleaseLock, item.ReleaseLock.Fence),
             _ => throw new UnreachableException($"An item of the kind {_kind} has no translation."),
         };
-        Violation = ValidateItem(item)
-            ?? violation
-            ?? Command.Validate()
-            ?? Command.Fence?.Validate()
-            ?? Session?.Validate();
+        violation = ValidateItem(item) ?? violation ?? Command.Validate() ?? Command.Fence?.Validate();
+        var sessionViolation = Session?.Validate();
+        if (violation is not null && sessionViolation is null && item.NextGroup is { } group)
+        {
+            _partlyInvalidGroup = PartlyInvalidGroup.TryCreate(group);
+        }
+
+        if (_partlyInvalidGroup?.Command is { } validPart)
+        {
+            Command = validPart;
+        }
+        else
+        {
+            _violation = violation ?? sessionViolation;
+        }
+
         Bytes = RequestMemory.EstimateBytes(item, Command);
     }
 
@@ -46,14 +59,25 @@ internal sealed class StreamRequest
     /// <summary>The W3C trace context that the client sent with this item, or an empty string.</summary>
     public string TraceParent { get; }
 
-    /// <summary>Why the request is invalid, or null. An invalid request must not be submitted.</summary>
-    public string? Violation { get; }
+    /// <summary>Whether the command may be submitted. Otherwise, <see cref="ToRejection"/> is the reply.</summary>
+    public bool IsValid => _violation is null;
 
     /// <summary>How much memory the request holds until its reply has been sent.</summary>
     public long Bytes { get; set; }
 
+    /// <summary>Returns the reply to a request that is not valid.</summary>
+    public ResponseItem ToRejection() =>
+        _partlyInvalidGroup is null
+            ? ToReply(OperationError.Invalid(_violation!))
+            : new() { RequestNumber = Number, NextGroup = _partlyInvalidGroup.ToReply() };
+
     public ResponseItem ToReply(in CommandResult result)
     {
+        if (_partlyInvalidGroup?.ToReply(result) is { } group)
+        {
+            return group.IsError ? ToReply(group.Error) : new() { RequestNumber = Number, NextGroup = group.Value };
+        }
+
         if (result.Status != CommandStatus.Ok)
         {
             return ToReply(CommandErrors.FromResult(result, Command));
