@@ -21,7 +21,7 @@ internal sealed class TracingCommandCallback(
 
     public static bool HasListeners => Source.HasListeners();
 
-    public static bool IsRecorded(in ActivityContext trace) => (trace.TraceFlags & ActivityTraceFlags.Recorded) != 0;
+    public static bool IsRecorded(in ActivityContext trace) => trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded);
 
     public void OnCompleted(in CommandResult result, ulong position)
     {

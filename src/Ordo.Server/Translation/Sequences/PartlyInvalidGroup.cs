@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
 
-/// <summary>A well-formed group with invalid requests. Each of these fails alone, and the others are executed.</summary>
+/// <summary>A well-formed group with invalid requests. Each fails alone, and the others are executed.</summary>
 /// <remarks>
 /// Validation depends only on the request. A retry therefore submits the same command, and gets the stored result.
 /// </remarks>
