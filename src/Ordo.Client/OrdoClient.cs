@@ -290,43 +290,42 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     /// <summary>Starts a write that the stream can carry. Any failure is reported through the returned task.</summary>
     /// <param name="declaration">The declaration that the cluster must confirm first, or null.</param>
     internal ValueTask<TResult> ExecuteAsync<TResult>(
-        IMessage payload,
-        ResultReader<TResult> readResult,
+        IMessage request,
+        Func<ReplyShare, TResult> toResult,
         DeclarationState? declaration,
         CancellationToken cancellationToken
     )
     {
-        var request = PendingRequest<TResult>.Rent(payload, readResult, Settings.CallTimeout, cancellationToken);
-        request.UnaryCall = Settings.UseSessions ? null : WriteInvoker.Bind(payload);
+        var caller = new WaitingCaller<TResult>(request, toResult, Settings.CallTimeout, cancellationToken)
+        {
+            UnaryCall = Settings.UseSessions ? null : WriteInvoker.Bind(request),
+        };
         if (declaration is { IsConfirmed: false } && _disposedFlag == 0)
         {
             _ = Declarations!.EnsureStartedAsync();
-            _ = SubmitAfterDeclarationAsync(request, declaration);
+            _ = SubmitAfterDeclarationAsync(caller, declaration);
         }
         else
         {
-            WriteInvoker.Submit(request);
+            WriteInvoker.Submit(caller);
         }
 
-        return request.CallerTask;
+        return caller.Task;
     }
 
-    private async Task SubmitAfterDeclarationAsync<TResult>(
-        PendingRequest<TResult> request,
-        DeclarationState declaration
-    )
+    private async Task SubmitAfterDeclarationAsync<TResult>(WaitingCaller<TResult> caller, DeclarationState declaration)
     {
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken, _closing);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(caller.CancellationToken, _closing);
         await declaration.WaitAsync(Settings.CallTimeout, Settings.Clock, abort.Token).ConfigureAwait(false);
 
-        // After a cancellation or disposal, Submit fails the request without sending it.
+        // After a cancellation or disposal, Submit fails the call without sending its request.
         if (!abort.IsCancellationRequested && declaration.GetFailure() is { } failure)
         {
-            request.Complete(failure);
+            caller.Fail(failure);
             return;
         }
 
         // The timeout starts only now. A request that is sent just before its deadline would get an unknown outcome.
-        WriteInvoker.Submit(request);
+        WriteInvoker.Submit(caller);
     }
 }

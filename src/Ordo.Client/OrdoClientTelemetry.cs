@@ -42,48 +42,80 @@ public static class OrdoClientTelemetry
     private static readonly Histogram<double> NextIdDurationHistogram = Meter.CreateHistogram<double>(
         "ordo.client.next.duration",
         "s",
-        "The duration of requests for IDs, including retries."
+        "The duration of requests for IDs, including retries.",
+        advice: new InstrumentAdvice<double>
+        {
+            HistogramBucketBoundaries =
+            [
+                0.00025,
+                0.0005,
+                0.001,
+                0.0025,
+                0.005,
+                0.01,
+                0.025,
+                0.05,
+                0.1,
+                0.25,
+                0.5,
+                1,
+                2.5,
+                5,
+                10,
+            ],
+        }
     );
+
+    internal static bool HasTraceListeners => ActivitySource.HasListeners();
 
     /// <summary>
     /// Whether anything collects the client's metrics or traces. If not, requests for IDs skip all measurement.
     /// </summary>
     internal static bool HasNextIdCallListeners =>
-        NextIdDurationHistogram.Enabled
-        || ReceivedIdCounter.Enabled
-        || FailedCallCounter.Enabled
-        || ActivitySource.HasListeners();
+        NextIdDurationHistogram.Enabled || ReceivedIdCounter.Enabled || FailedCallCounter.Enabled || HasTraceListeners;
 
-    internal static async ValueTask<TResult> MeasureNextIdCallAsync<TResult>(
-        string sequence,
-        int count,
-        TimeProvider clock,
-        Func<ValueTask<TResult>> operation,
-        Func<TResult, long> getFirstId
-    )
+    /// <summary>Starts to measure a request for IDs. Dispose of the result when the request has ended.</summary>
+    internal static NextIdCall StartNext(string sequence, int count, TimeProvider clock)
     {
-        using var activity = ActivitySource.StartActivity("ordo.next", ActivityKind.Client);
-        activity?.SetTag("ordo.sequence", sequence);
-        activity?.SetTag("ordo.count", count);
-        var startedAt = clock.GetTimestamp();
-        try
+        var span = ActivitySource.StartActivity("ordo.next", ActivityKind.Client);
+        if (span is { IsAllDataRequested: true })
         {
-            var ids = await operation().ConfigureAwait(false);
-            ReceivedIdCounter.Add(count);
-            activity?.SetTag("ordo.first", getFirstId(ids));
-            return ids;
+            span.AddTag("ordo.sequence", sequence).AddTag("ordo.count", count);
         }
-        catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
-        {
-            FailedCallCounter.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
-            activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
-            throw;
-        }
-        finally
-        {
-            NextIdDurationHistogram.Record(clock.GetElapsedTime(startedAt).TotalSeconds);
-        }
+
+        return new NextIdCall(span, count, NextIdDurationHistogram.Enabled ? clock : null);
     }
+
+    internal static Activity? StartPublish(string topic, int count) =>
+        ActivitySource
+            .StartActivity("ordo.publish", ActivityKind.Producer)
+            ?.SetTag("ordo.topic", topic)
+            .SetTag("ordo.count", count);
+
+    /// <summary>Starts the span of a request that several traced callers share. It links to the span of each.</summary>
+    /// <remarks>
+    /// It is a child of the first caller's span, so it follows that trace's sampling, and starts no trace of its own.
+    /// </remarks>
+    internal static Activity? StartBatch(List<Activity> callerSpans)
+    {
+        Activity? span = null;
+        if (HasTraceListeners)
+        {
+            var links = callerSpans.Select(static caller => new ActivityLink(caller.Context));
+            _ = RunIsolatedAsync(() =>
+                span = ActivitySource
+                    .StartActivity("ordo.batch", ActivityKind.Client, callerSpans[0].Context, links: links)
+                    ?.SetTag("ordo.count", callerSpans.Count)
+            );
+        }
+
+        return span;
+    }
+
+    internal static void StopBatch(Activity span, string? error) =>
+        _ = RunIsolatedAsync(() =>
+            span.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, error).Stop()
+        );
 
     /// <summary>Starts the activity in which a handler runs, as a child of the publisher's activity.</summary>
     internal static Activity? StartProcessing(TopicMessage message, string topic, string consumer) =>
@@ -114,17 +146,20 @@ public static class OrdoClientTelemetry
     {
         if (counter.Enabled)
         {
-            AddToCounterWithoutThrowing(counter, count, tags);
+            _ = RunIsolatedAsync(() => counter.Add(count, tags));
         }
     }
 
-    // Counter.Add calls the application's metrics listeners, which may throw. Such an exception must not stop the
-    // client's send and receive loops. The task catches it and reports it to TaskScheduler.UnobservedTaskException.
-    private static void AddToCounterWithoutThrowing(
-        Counter<long> counter,
-        long count,
-        KeyValuePair<string, object?>[] tags
-    ) => new Task(() => counter.Add(count, tags)).RunSynchronously(TaskScheduler.Default);
+    /// <summary>Runs the application's listeners at once, on behalf of the client's send and receive loops.</summary>
+    /// <remarks>
+    /// An async method restores <see cref="Activity.Current"/> when it returns. It also keeps an exception in its task,
+    /// which reports it to <see cref="TaskScheduler.UnobservedTaskException"/> instead of stopping the loop.
+    /// </remarks>
+    private static async Task RunIsolatedAsync(Action action)
+    {
+        action();
+        await Task.CompletedTask.ConfigureAwait(false);
+    }
 
     private static string GetOutcomeTag(Exception failure) =>
         failure switch
@@ -135,4 +170,36 @@ public static class OrdoClientTelemetry
             OperationCanceledException => "canceled",
             _ => "failed",
         };
+
+    /// <summary>The span and the metrics of one request for IDs.</summary>
+    /// <param name="clock">Measures the duration. It is null if nothing collects it.</param>
+    internal readonly struct NextIdCall(Activity? span, int count, TimeProvider? clock) : IDisposable
+    {
+        private readonly long _startedAt = clock?.GetTimestamp() ?? 0;
+
+        public void RecordSuccess(long firstId)
+        {
+            ReceivedIdCounter.Add(count);
+            if (span is { IsAllDataRequested: true })
+            {
+                span.AddTag("ordo.first", firstId);
+            }
+        }
+
+        public void RecordFailure(Exception failure)
+        {
+            FailedCallCounter.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
+            span?.SetStatus(ActivityStatusCode.Error, failure.Message);
+        }
+
+        public void Dispose()
+        {
+            if (clock is not null)
+            {
+                NextIdDurationHistogram.Record(clock.GetElapsedTime(_startedAt).TotalSeconds);
+            }
+
+            span?.Dispose();
+        }
+    }
 }

@@ -9,7 +9,11 @@ namespace Ordo.Client;
 /// <param name="message">The cause, and what to do.</param>
 /// <param name="innerException">The underlying failure, or null.</param>
 public abstract class OrdoException(string message, Exception? innerException = null)
-    : Exception(message, innerException);
+    : Exception(message, innerException)
+{
+    /// <summary>Throwing an exception changes its stack trace, so callers must not share one.</summary>
+    internal OrdoException Copy() => (OrdoException)MemberwiseClone();
+}
 
 /// <summary>The call had no effect and will have none later. A retry is safe and may succeed.</summary>
 /// <param name="message">The cause, and what to do.</param>

@@ -46,7 +46,7 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
             // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
             var timeout = client.Leases.GetReleaseTimeout();
             return await client
-                .ExecuteAsync(release, static (_, _) => true, declaration: null, timeout)
+                .ExecuteAsync(release, static _ => true, declaration: null, timeout)
                 .ConfigureAwait(false);
         }
         catch (Exception failure)

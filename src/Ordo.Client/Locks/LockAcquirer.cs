@@ -1,5 +1,5 @@
-using Google.Protobuf;
 using Ordo.Client.Connections;
+using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -208,8 +208,8 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
     /// calls and retries can change that order a little. That matters only if a reply is overtaken by more waiters
     /// than there are slots, and then delays one grant by at most the length of a poll.
     /// </remarks>
-    private Claim ReadClaim(IMessage reply, int? indexInGroup) =>
-        GetToken((LockGrant)reply) is { } token
+    private Claim ReadClaim(ReplyShare share) =>
+        GetToken(share.ToWholeReply<LockGrant>()) is { } token
             ? new Claim(token, Slot: null)
             : new Claim(Token: null, client.LongPollInvoker.RequestSlot());
 

@@ -1,4 +1,3 @@
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -19,7 +18,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count: 1, idempotencyKey, reference),
-            RequestMerger.ReadNumber,
+            static share => share.ToNumber(),
             static number => number.Id,
             cancellationToken
         );
@@ -33,7 +32,7 @@ internal sealed partial class SequenceHandle
     ) =>
         IssueAsync(
             CreateNumberRequest(date, count, idempotencyKey, reference),
-            RequestMerger.ReadNumbers,
+            static share => share.ToNumbers(),
             static numbers => numbers[0].Id,
             cancellationToken
         );

@@ -1,6 +1,6 @@
 namespace Ordo.Client.Requests;
 
-/// <summary>A sliding window of the pending requests of one session, indexed by request number.</summary>
+/// <summary>A sliding window of the pending batches of one session, indexed by request number.</summary>
 internal sealed class RequestWindow
 {
     /// <summary>
@@ -11,82 +11,76 @@ internal sealed class RequestWindow
     public const int Capacity = 1024;
 
     /// <summary>
-    /// The window is also full when its payloads reach this size. A burst of large messages would otherwise exceed a
+    /// The window is also full when its requests reach this size. A burst of large messages would otherwise exceed a
     /// member's memory for requests.
     /// </summary>
-    private const int MaxPayloadBytes = 4 * 1024 * 1024;
+    private const int MaxRequestBytes = 4 * 1024 * 1024;
 
-    private readonly PendingRequest?[] _requests = new PendingRequest?[Capacity];
+    /// <summary>The same holds for this many keys, document numbers and messages, however small they are.</summary>
+    private const int MaxDistinctRequests = 4096;
+
+    private readonly Batch?[] _batches = new Batch?[Capacity];
+    private int _distinctRequestCount;
 
     /// <summary>
-    /// The request number of the oldest pending request, or <see cref="NextRequestNumber"/> if the window is empty.
+    /// The request number of the oldest pending batch, or <see cref="NextRequestNumber"/> if the window is empty.
     /// </summary>
     public ulong LowestPendingRequestNumber { get; private set; } = 1;
 
     public ulong NextRequestNumber { get; private set; } = 1;
     public int Count { get; private set; }
-    public int PayloadBytes { get; private set; }
+    public int RequestBytes { get; private set; }
+    public Batch? Oldest => Find(LowestPendingRequestNumber);
+    public bool HasFreeNumber => NextRequestNumber - LowestPendingRequestNumber < Capacity;
     public bool HasCapacity =>
-        NextRequestNumber - LowestPendingRequestNumber < Capacity && PayloadBytes < MaxPayloadBytes;
+        HasFreeNumber && RequestBytes < MaxRequestBytes && _distinctRequestCount < MaxDistinctRequests;
 
-    /// <summary>Adds a request and assigns it the next request number.</summary>
-    public void Add(PendingRequest request)
+    /// <summary>Closes a batch, adds it, and assigns it the next request number.</summary>
+    public void Add(Batch batch)
     {
-        if (!HasCapacity)
+        if (!HasFreeNumber)
         {
             throw new InvalidOperationException("The window is full.");
         }
 
-        request.RequestNumber = NextRequestNumber;
-        _requests[NextRequestNumber % Capacity] = request;
+        batch.Close();
+        batch.RequestNumber = NextRequestNumber;
+        _batches[NextRequestNumber % Capacity] = batch;
         NextRequestNumber++;
         Count++;
-        PayloadBytes += request.PayloadBytes;
+        RequestBytes += batch.RequestBytes;
+        _distinctRequestCount += batch.DistinctRequestCount;
     }
 
-    /// <summary>Returns the pending request with this number, or null.</summary>
-    public PendingRequest? Find(ulong number) =>
-        number >= LowestPendingRequestNumber && number < NextRequestNumber ? _requests[number % Capacity] : null;
+    /// <summary>Returns the pending batch with this number, or null.</summary>
+    public Batch? Find(ulong number) =>
+        number >= LowestPendingRequestNumber && number < NextRequestNumber ? _batches[number % Capacity] : null;
 
-    /// <summary>Lists the pending requests, oldest first. The caller may remove requests meanwhile.</summary>
-    public IEnumerable<PendingRequest> ListRequests()
+    /// <summary>Lists the pending batches, oldest first. The caller may remove batches meanwhile.</summary>
+    public IEnumerable<Batch> ListBatches()
     {
         for (var number = LowestPendingRequestNumber; number < NextRequestNumber; number++)
         {
-            if (Find(number) is { } request)
+            if (Find(number) is { } batch)
             {
-                yield return request;
+                yield return batch;
             }
         }
     }
 
-    /// <summary>Returns the group that awaits the reply with this number, or null if it has no request left.</summary>
-    public RequestGroup? FindGroup(ulong itemNumber)
+    public bool Remove(Batch batch)
     {
-        // An item has the number of its last request, which may have timed out before the others.
-        for (var number = itemNumber; number >= LowestPendingRequestNumber && number < NextRequestNumber; number--)
-        {
-            if (Find(number) is { } request)
-            {
-                return request.Outcome.IsAwaitingReply && request.Group.LastNumber == itemNumber ? request.Group : null;
-            }
-        }
-
-        return null;
-    }
-
-    public bool Remove(PendingRequest request)
-    {
-        if (!ReferenceEquals(Find(request.RequestNumber), request))
+        if (!ReferenceEquals(Find(batch.RequestNumber), batch))
         {
             return false;
         }
 
-        _requests[request.RequestNumber % Capacity] = null;
+        _batches[batch.RequestNumber % Capacity] = null;
         Count--;
-        PayloadBytes -= request.PayloadBytes;
+        RequestBytes -= batch.RequestBytes;
+        _distinctRequestCount -= batch.DistinctRequestCount;
         while (
-            LowestPendingRequestNumber < NextRequestNumber && _requests[LowestPendingRequestNumber % Capacity] is null
+            LowestPendingRequestNumber < NextRequestNumber && _batches[LowestPendingRequestNumber % Capacity] is null
         )
         {
             LowestPendingRequestNumber++;

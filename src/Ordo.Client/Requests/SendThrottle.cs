@@ -15,8 +15,6 @@ internal sealed class SendThrottle(RetryPolicy retryPolicy)
     /// <summary>How many requests may be sent, counted from the oldest pending one.</summary>
     public int Limit => _resumeAt is null ? _limit : 0;
 
-    public bool IsSlowingDown => Limit < RequestWindow.Capacity;
-
     /// <summary>When the cluster has last answered a request of the session.</summary>
     public TimeSpan LastProgressAt { get; private set; }
 

@@ -9,9 +9,6 @@ internal sealed record WriteSettings(TimeSpan StallTimeout, RetryPolicy RetryPol
     /// <inheritdoc cref="Connections.SilentMemberRule.MinSilence"/>
     public TimeSpan MinSilence { get; init; } = Connections.SilentMemberRule.MinSilence;
 
-    /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
-    public bool UseSessions { get; init; } = true;
-
     /// <summary>Whether there are other members to use. An embedded client has none.</summary>
     public bool CanFailOver { get; init; } = true;
 
@@ -23,7 +20,7 @@ internal sealed record WriteSettings(TimeSpan StallTimeout, RetryPolicy RetryPol
 /// <param name="Session">The value for the request's <c>session</c> field, or null if it has no session.</param>
 /// <param name="Timeout">How long the driver waits for the reply.</param>
 internal sealed record WriteCall<TConnection>(
-    PendingRequest Request,
+    Batch Batch,
     SessionRequest? Session,
     TConnection Connection,
     TimeSpan SentAt,
@@ -35,8 +32,8 @@ internal sealed record WriteCall<TConnection>(
 internal sealed class WriteEffects<TConnection>
     where TConnection : class
 {
-    /// <summary>The writes whose callers must be resumed. A write without a failure has stored its result.</summary>
-    public List<(PendingRequest Request, Exception? Failure)> EndedWrites { get; } = [];
+    /// <summary>The callers to resume. Each has its result or its failure.</summary>
+    public List<WaitingCaller> EndedCallers { get; private set; } = [];
 
     /// <summary>The connections to close. The next connection should go to another member.</summary>
     public List<(TConnection Connection, string Reason)> FailedConnections { get; } = [];
@@ -50,9 +47,14 @@ internal sealed class WriteEffects<TConnection>
     /// <summary>A request to send once, without regard to its outcome, or null.</summary>
     public AcknowledgeResponsesRequest? Acknowledgment { get; set; }
 
+    /// <summary>Makes the object reusable. A list of callers is left to the thread that resumes them.</summary>
     public void Clear()
     {
-        EndedWrites.Clear();
+        if (EndedCallers.Count > 0)
+        {
+            EndedCallers = [];
+        }
+
         FailedConnections.Clear();
         SilentConnections.Clear();
         WorkingConnection = null;

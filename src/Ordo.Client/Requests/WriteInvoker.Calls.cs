@@ -56,24 +56,19 @@ internal sealed partial class WriteInvoker
 
     private async Task SendCallAsync(WriteCall<MemberConnection> call)
     {
-        var request = call.Request;
-        var waitKind = request.Kind == WriteKind.Unrepeatable ? WaitKind.Pinned : WaitKind.Repeatable;
+        var batch = call.Batch;
+        var waitKind = batch.Kind == WriteKind.Unrepeatable ? WaitKind.Pinned : WaitKind.Repeatable;
         IMessage reply;
         try
         {
             OrdoClientTelemetry.RecordRetries(call.IsRetry ? 1 : 0);
             if (call.Session is not null)
             {
-                WriteKinds.FindSessionField(request.Payload)!.Accessor.SetValue(request.Payload, call.Session);
+                WriteKinds.FindSessionField(batch.Request)!.Accessor.SetValue(batch.Request, call.Session);
             }
 
             reply = await call
-                .Connection.Channel.RunAsync(
-                    request.UnaryCall ?? Bind(request.Payload),
-                    call.Timeout,
-                    waitKind,
-                    _closing
-                )
+                .Connection.Channel.RunAsync(batch.UnaryCall ?? Bind(batch.Request), call.Timeout, waitKind, _closing)
                 .ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // The machine must learn of the end of every call, or its caller would wait forever.

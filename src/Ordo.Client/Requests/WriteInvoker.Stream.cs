@@ -7,8 +7,11 @@ namespace Ordo.Client.Requests;
 // Runs the gRPC stream that carries the frequent writes.
 internal sealed partial class WriteInvoker : IThreadPoolWorkItem
 {
-    private IClientStreamWriter<ExecuteRequest>? _frameWriter;
+    private OpenStream? _stream;
     private bool _isSendLoopRunning;
+
+    /// <summary>Whether the last frame of replies had several callers, who will probably call again.</summary>
+    private bool _hadSeveralCallers;
 
     /// <summary>Completes when the client has no stream and needs none.</summary>
     public Task StreamLoopTask => _streamLoop.Task;
@@ -18,10 +21,11 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
     private async Task UseStreamAsync(MemberConnection connection)
     {
         var interrupted = connection.Channel.Interrupted;
+        var spans = new BatchSpans();
         MemberCallException? failure = null;
         try
         {
-            await RunStreamAsync(connection, interrupted).ConfigureAwait(false);
+            await RunStreamAsync(connection, spans, interrupted).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Whatever has ended this stream, a new stream can safely send the requests again.
         catch (Exception exception)
@@ -31,21 +35,23 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
             failure = wasInterrupted ? MemberCallException.Interruption() : MemberCallException.From(exception);
         }
 
+        spans.StopAll();
         Step(machine => machine.OnStreamClosed(connection, failure));
     }
 
     /// <summary>Runs one stream. It returns if the machine wants a new stream, and throws if this one ends.</summary>
-    private async Task RunStreamAsync(MemberConnection connection, CancellationToken interrupted)
+    private async Task RunStreamAsync(MemberConnection connection, BatchSpans spans, CancellationToken interrupted)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(interrupted, _closing);
         using var call = connection.Channel.Sessions.Execute(cancellationToken: ending.Token);
         Step(machine =>
         {
-            _frameWriter = call.RequestStream;
+            _stream = new OpenStream(call.RequestStream, spans);
             machine.OnStreamOpened(connection);
         });
         while (await call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
         {
+            spans.Stop(call.ResponseStream.Current);
             if (!HandleReplyFrame(call.ResponseStream.Current, connection))
             {
                 return;
@@ -69,6 +75,7 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
         {
             keepsStream = _machine.OnReplyFrame(frame, hasClientMoved, now);
             effects = TakeEffects();
+            _hadSeveralCallers = effects.EndedCallers.Count > 1;
         }
 
         CarryOut(effects);
@@ -77,8 +84,7 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
 
     /// <param name="runInline">
     /// With only one caller there is nothing to batch, so sending on its thread avoids a thread switch. Otherwise, the
-    /// loop is queued behind the callers that have just received results. They can then add their next requests first,
-    /// and the loop sends those in one frame.
+    /// loop is queued behind the work that is already waiting, whose requests can then share the frame.
     /// </param>
     private void StartSendLoop(bool runInline)
     {
@@ -97,12 +103,13 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
     /// </summary>
     private async Task RunSendLoopAsync()
     {
-        while (TakeFrame() is var (frame, writer, retryCount))
+        while (TakeFrame() is var (frame, stream))
         {
             try
             {
-                await writer.WriteAsync(frame).ConfigureAwait(false);
-                OrdoClientTelemetry.RecordRetries(retryCount);
+                stream.Spans.Start(frame);
+                await stream.Writer.WriteAsync(frame.Message).ConfigureAwait(false);
+                OrdoClientTelemetry.RecordRetries(frame.RetryCount);
             }
 #pragma warning disable CA1031 // The stream has ended, and the stream loop learns why. Otherwise, it will stall.
             catch (Exception)
@@ -110,7 +117,7 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
             {
                 Step(machine =>
                 {
-                    if (_frameWriter == writer)
+                    if (ReferenceEquals(_stream, stream))
                     {
                         machine.OnSendFailed();
                     }
@@ -120,14 +127,16 @@ internal sealed partial class WriteInvoker : IThreadPoolWorkItem
     }
 
     /// <summary>Returns the next frame, or null after marking the send loop as stopped.</summary>
-    private (ExecuteRequest Frame, IClientStreamWriter<ExecuteRequest> Writer, int RetryCount)? TakeFrame()
+    private (RequestFrame Frame, OpenStream Stream)? TakeFrame()
     {
         var now = Now;
         lock (_lock)
         {
-            var frame = _machine.TakeFrame(now, out var retryCount);
+            var frame = _machine.TakeFrame(now);
             _isSendLoopRunning = frame is not null;
-            return frame is null ? null : (frame, _frameWriter!, retryCount);
+            return frame is null ? null : (frame, _stream!);
         }
     }
+
+    private sealed record OpenStream(IClientStreamWriter<ExecuteRequest> Writer, BatchSpans Spans);
 }

@@ -4,16 +4,20 @@ using Ordo.Client.Connections;
 namespace Ordo.Client.Requests;
 
 /// <summary>
-/// Carries out all writes of a client, by running a <see cref="WriteMachine{TConnection}"/> over gRPC.
+/// Carries out all writes of a client. A <see cref="Batcher"/> collects the callers, and a
+/// <see cref="WriteMachine{TConnection}"/> takes their batches through gRPC.
 /// </summary>
 /// <remarks>
 /// The machine makes every decision, and this class only sends, receives and keeps time. Three loops run while the
 /// machine has work for them. One sends the unary calls, one opens streams and receives their replies, and one sends
-/// frames. One lock protects the machine. Callers are resumed and connections are closed outside that lock.
+/// frames. One lock protects both. Callers are resumed and connections are closed outside that lock.
 /// </remarks>
 internal sealed partial class WriteInvoker
 {
+    private const int MaxWaitingCallers = 1_000_000;
+
     private readonly Lock _lock = new();
+    private readonly Batcher _batcher;
     private readonly WriteMachine<MemberConnection> _machine;
     private readonly MemberConnectionManager _connections;
     private readonly ClientSettings _settings;
@@ -22,6 +26,7 @@ internal sealed partial class WriteInvoker
     private readonly ConnectedLoop _callLoop;
     private readonly ConnectedLoop _streamLoop;
     private WriteEffects<MemberConnection>? _spareEffects;
+    private int _waitingCallerCount;
     private bool _isTicking;
 
     public WriteInvoker(MemberConnectionManager connections, ClientSettings settings, CancellationToken closingToken)
@@ -32,11 +37,11 @@ internal sealed partial class WriteInvoker
         _timer = DetachedExecutionContext.CreateTimer(settings.Clock, OnTimer);
         _callLoop = new(static machine => machine.HasCallToSend, StartCall);
         _streamLoop = new(static machine => machine.NeedsStream, UseStreamAsync);
+        _batcher = new(settings.UseSessions);
         _machine = new(
             new WriteSettings(settings.StallTimeout, settings.RetryPolicy, UniqueNumber.Create)
             {
                 MinSilence = settings.MinSilence,
-                UseSessions = settings.UseSessions,
                 CanFailOver = connections.SupportsFailover,
                 CanTokenChange = settings.Token is { CanChange: true },
             }
@@ -62,57 +67,66 @@ internal sealed partial class WriteInvoker
         where TRequest : IMessage
         where TReply : IMessage
     {
-        var request = PendingRequest<TReply>.Rent(
+        var caller = new WaitingCaller<TReply>(
             payload,
-            static (reply, _) => (TReply)reply,
+            static share => share.ToWholeReply<TReply>(),
             timeout ?? _settings.CallTimeout,
             cancellationToken
-        );
-        request.UnaryCall = Bind(method, payload);
-        Submit(request);
-        return request.CallerTask.AsTask();
+        )
+        {
+            UnaryCall = Bind(method, payload),
+        };
+        Submit(caller);
+        return caller.Task.AsTask();
     }
 
-    /// <summary>Starts a write. Any failure is reported through the request's task.</summary>
-    public void Submit<TResult>(PendingRequest<TResult> request)
+    /// <summary>Starts a write. Any failure is reported through the caller's task.</summary>
+    public void Submit<TResult>(WaitingCaller<TResult> caller)
     {
-        // Once the machine has the request, it can complete and return to the pool at any moment.
-        request.RegisterCancellation(this);
+        caller.RegisterCancellation(this);
         Exception? error = _connections.SwitchedOffError;
         var now = Now;
-        bool mustStartSending;
-        bool hasSingleCaller;
+        var mustStartSending = false;
+        var isOnlyCaller = false;
         lock (_lock)
         {
-            if (request.CancellationToken.IsCancellationRequested && !_machine.IsClosed)
+            error = FindReasonToRefuse(caller) ?? error;
+            if (error is null)
             {
-                error = new OperationCanceledException(
-                    "The call was canceled before its request was sent. Nothing was changed in the cluster.",
-                    request.CancellationToken
-                );
+                _waitingCallerCount++;
+                if (_batcher.Add(caller, now) is { } batch)
+                {
+                    _machine.Submit(batch, now);
+                    mustStartSending = StartLoops();
+                    isOnlyCaller = _waitingCallerCount == 1 && !_hadSeveralCallers;
+                }
             }
-
-            error ??= _machine.Submit(request, now);
-            mustStartSending = StartLoops();
-            hasSingleCaller = _machine.HasSingleCaller;
         }
 
         if (mustStartSending)
         {
-            StartSendLoop(runInline: hasSingleCaller);
+            StartSendLoop(runInline: isOnlyCaller);
         }
 
         if (error is not null)
         {
-            request.Complete(error);
+            caller.Fail(error);
         }
     }
 
-    /// <summary>Handles a caller that has stopped waiting. Returns the caller's exception, or null.</summary>
-    public Exception? Cancel(PendingRequest request)
+    /// <summary>Handles a caller that has stopped waiting. Returns its exception, or null if it has a result.</summary>
+    public Exception? Cancel(WaitingCaller caller)
     {
         Exception? error = null;
-        Step(machine => error = machine.Cancel(request, Now));
+        Step(machine =>
+        {
+            if (caller.Batch is { } batch)
+            {
+                error = batch.Cancel(caller);
+                _waitingCallerCount -= caller.Batch is null ? 1 : 0;
+                machine.OnCallerCanceled(batch, Now);
+            }
+        });
         return error;
     }
 
@@ -137,6 +151,29 @@ internal sealed partial class WriteInvoker
         }
     }
 
+    private Exception? FindReasonToRefuse(WaitingCaller caller)
+    {
+        if (_machine.IsClosed)
+        {
+            return new ObjectDisposedException(typeof(OrdoClient).FullName);
+        }
+
+        if (caller.CancellationToken.IsCancellationRequested)
+        {
+            return new OperationCanceledException(
+                "The call was canceled before its request was sent. Nothing was changed in the cluster.",
+                caller.CancellationToken
+            );
+        }
+
+        return _waitingCallerCount < MaxWaitingCallers
+            ? null
+            : new OrdoUnavailableException(
+                $"The client has reached its limit of {MaxWaitingCallers} waiting requests. "
+                    + "Retry after some have completed."
+            );
+    }
+
     private void Step(Action<WriteMachine<MemberConnection>> input)
     {
         WriteEffects<MemberConnection> effects;
@@ -149,11 +186,16 @@ internal sealed partial class WriteInvoker
         CarryOut(effects);
     }
 
-    private WriteEffects<MemberConnection> TakeEffects() =>
-        _machine.TakeEffects(Interlocked.Exchange(ref _spareEffects, null) ?? new());
+    private WriteEffects<MemberConnection> TakeEffects()
+    {
+        var effects = _machine.TakeEffects(Interlocked.Exchange(ref _spareEffects, null) ?? new());
+        _waitingCallerCount -= effects.EndedCallers.Count;
+        return effects;
+    }
 
     private void CarryOut(WriteEffects<MemberConnection> effects)
     {
+        var sendsAfterResuming = false;
         try
         {
             // Close the failed connections first, so that a loop which starts below chooses another member.
@@ -162,6 +204,10 @@ internal sealed partial class WriteInvoker
             lock (_lock)
             {
                 mustStartSending = StartLoops();
+
+                // Many of these callers will call again at once. If the loop runs after them, they share their batches.
+                sendsAfterResuming = effects.EndedCallers.Count > 1 && !_isSendLoopRunning;
+                _isSendLoopRunning |= sendsAfterResuming;
             }
 
             if (mustStartSending)
@@ -171,10 +217,10 @@ internal sealed partial class WriteInvoker
         }
         finally
         {
-            // The machine has forgotten these writes. They must end even if the application's logger has thrown.
-            foreach (var (request, failure) in effects.EndedWrites)
+            // The machine has forgotten these callers. They must resume even if the application's logger has thrown.
+            if (effects.EndedCallers.Count > 0)
             {
-                request.Complete(failure);
+                new Resumption(effects.EndedCallers, sendsAfterResuming ? this : null).Start();
             }
         }
 

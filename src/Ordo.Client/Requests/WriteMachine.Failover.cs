@@ -81,7 +81,7 @@ internal sealed partial class WriteMachine<TConnection>
         {
             var silence = _now - _streamSilentSince;
             waits = waits.Append((_streamConnection!, silence));
-            if (silence >= GetStallTimeout(_window.PayloadBytes))
+            if (silence >= GetStallTimeout(_window.RequestBytes))
             {
                 _effects.FailedConnections.Add((_streamConnection!, "The member has stopped responding."));
             }

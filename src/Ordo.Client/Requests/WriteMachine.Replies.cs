@@ -7,12 +7,8 @@ namespace Ordo.Client.Requests;
 // Decides what follows the end of an attempt, which is a result, an error for the caller, or a retry.
 internal sealed partial class WriteMachine<TConnection>
 {
-    /// <summary>
-    /// The merged requests whose groups the current frame of replies has rejected as too large, for example because the
-    /// sequence has too few IDs left. Each is sent again on its own.
-    /// </summary>
-    private readonly Stack<PendingRequest> _unservedRequests = new();
-    private int _answeredCountInLastFrame;
+    /// <summary>The newest batch that has resulted from a split. It may have left the backlog by now.</summary>
+    private Batch? _lastSplitPart;
     private bool _hasStreamReplied;
 
     /// <summary>Handles a frame of replies. Returns false if the driver must now close the stream.</summary>
@@ -23,28 +19,19 @@ internal sealed partial class WriteMachine<TConnection>
         _streamSilentSince = now;
         _hasStreamReplied = true;
         _unansweredItemCount -= frame.Items.Count;
-        var pendingCount = PendingCount;
+        var answeredCount = 0;
         var evidence = MemberEvidence.None;
         foreach (var item in frame.Items)
         {
             evidence |= GetEvidence(item.Problem?.GetErrorCode());
-            if (_window.FindGroup(item.RequestNumber) is not { } group)
+            if (_window.Find(item.RequestNumber) is { Kind: WriteKind.Streamed, Outcome.IsAwaitingReply: true } batch)
             {
-                continue;
-            }
-
-            for (var number = group.FirstNumber; number <= group.LastNumber; number++)
-            {
-                if (_window.Find(number) is { } request)
-                {
-                    HandleReply(request, item);
-                }
+                HandleReply(batch, item);
+                answeredCount += batch.IsPending ? 0 : 1;
             }
         }
 
-        _answeredCountInLastFrame = pendingCount - PendingCount;
-        RecordProgress(_answeredCountInLastFrame + _unservedRequests.Count);
-        RequeueUnservedRequests();
+        RecordProgress(answeredCount);
         RecordEvidence(_streamConnection!, evidence);
         Advance();
 
@@ -58,7 +45,7 @@ internal sealed partial class WriteMachine<TConnection>
     public void OnSendFailed() => _mustReplaceStream = true;
 
     /// <summary>
-    /// Handles the end of the stream, or the failure to open one. The next stream sends the unanswered requests again.
+    /// Handles the end of the stream, or the failure to open one. The next stream sends the unanswered batches again.
     /// </summary>
     /// <param name="failure">Null if the driver has closed the stream because of <see cref="OnReplyFrame"/>.</param>
     public void OnStreamClosed(TConnection connection, MemberCallException? failure)
@@ -70,9 +57,9 @@ internal sealed partial class WriteMachine<TConnection>
             is { IsClusterMismatch: true }
                 or { ErrorCode: OrdoErrorCode.Unavailable or OrdoErrorCode.Unauthenticated }
                 or { ErrorCode: OrdoErrorCode.TooManyFailures };
-        foreach (var request in _window.ListRequests().Where(request => request.Kind == WriteKind.Streamed))
+        foreach (var batch in _window.ListBatches().Where(batch => batch.Kind == WriteKind.Streamed))
         {
-            request.Outcome = request.Outcome.AfterNoReply(mayHaveBeenAccepted: !wasDrained);
+            batch.Outcome = batch.Outcome.AfterNoReply(mayHaveBeenAccepted: !wasDrained);
         }
 
         // If only the token has expired, the connection still works, and other calls share it.
@@ -91,9 +78,9 @@ internal sealed partial class WriteMachine<TConnection>
     public void OnCallSucceeded(WriteCall<TConnection> call, IMessage reply, TimeSpan now)
     {
         _now = now;
-        _callsInFlight.Remove(call.Request);
-        Complete(call.Request, reply, index: null);
-        RecordProgress(call.Request.HasSession ? 1 : 0);
+        _callsInFlight.Remove(call.Batch);
+        Complete(call.Batch, reply);
+        RecordProgress(call.Batch.HasSession ? 1 : 0);
         RecordEvidence(call.Connection, MemberEvidence.CanWrite);
         Advance();
     }
@@ -101,11 +88,11 @@ internal sealed partial class WriteMachine<TConnection>
     public void OnCallFailed(WriteCall<TConnection> call, MemberCallException failure, TimeSpan now)
     {
         _now = now;
-        var request = call.Request;
-        _callsInFlight.Remove(request);
-        request.WasSent = call.IsRetry || failure.WasRequestSent;
-        request.Outcome =
-            request.Kind == WriteKind.Expiring ? default : request.Outcome.AfterFailedCall(failure, request.HasSession);
+        var batch = call.Batch;
+        _callsInFlight.Remove(batch);
+        batch.WasSent = call.IsRetry || failure.WasRequestSent;
+        batch.Outcome =
+            batch.Kind == WriteKind.Expiring ? default : batch.Outcome.AfterFailedCall(failure, batch.HasSession);
         var rejection = failure.ToRejectionOrNull();
         if (failure.Problem is null && rejection is null)
         {
@@ -113,8 +100,8 @@ internal sealed partial class WriteMachine<TConnection>
         }
         else
         {
-            HandleError(request, failure.ErrorCode, failure.Message, rejection);
-            RecordProgress(request is { HasSession: true, IsPending: false } ? 1 : 0);
+            HandleError(batch, failure.ErrorCode, failure.Message, rejection);
+            RecordProgress(batch is { HasSession: true, IsPending: false } ? 1 : 0);
             RecordEvidence(
                 call.Connection,
                 failure.ErrorCode is null ? MemberEvidence.None : GetEvidence(failure.ErrorCode)
@@ -127,130 +114,123 @@ internal sealed partial class WriteMachine<TConnection>
     private bool MayNeedNewToken(OrdoErrorCode? code) =>
         code == OrdoErrorCode.Unauthenticated && settings.CanTokenChange;
 
-    /// <summary>Handles the reply to an item, for one of the requests that the item represents.</summary>
-    private void HandleReply(PendingRequest request, ResponseItem item)
+    private void HandleReply(Batch batch, ResponseItem item)
     {
-        var (answer, index) = RequestMerger.FindAnswer(item, request.IndexInGroup);
-        if (answer is not Problem problem)
+        if (item.Problem is not { } problem)
         {
-            Complete(request, answer, index);
+            var reply = item.Next ?? item.NextGroup ?? item.Publish ?? item.AcquireLock ?? (IMessage?)item.ReleaseLock;
+            Complete(batch, reply);
             return;
         }
 
         var code = problem.GetErrorCode();
-        if (item.NextGroup is not null)
-        {
-            // The session has stored this error with the results of the group, so every attempt gets it. It therefore
-            // replaces all doubt about earlier attempts, and a retry could not change it.
-            request.Outcome = default(WriteOutcome).AfterError(code, hasSession: false);
-            Fail(request, problem.ToRejectionOrNull() ?? new OrdoOutcomeUnknownException(problem.Detail));
-            return;
-        }
+        batch.Outcome = batch.Outcome.AfterError(code, hasSession: true);
 
-        request.Outcome = request.Outcome.AfterError(code, hasSession: true);
-
-        // A part of a group can fit where the whole does not. While an earlier attempt is in doubt, however, only the
-        // identical item may be sent.
-        var isGroupTooLarge = request.Group.IsMerged && code is OrdoErrorCode.Exhausted or OrdoErrorCode.QuotaExceeded;
-        if (isGroupTooLarge && !request.Outcome.MayHaveTakenEffect)
+        // These rejections can be due to one of the callers, or to their number. The others apply to each caller alike.
+        var mayPartSucceed = code is OrdoErrorCode.Invalid or OrdoErrorCode.Exhausted or OrdoErrorCode.QuotaExceeded;
+        if (mayPartSucceed && batch is { IsMerged: true, Outcome.MayHaveTakenEffect: false })
         {
-            _unservedRequests.Push(request);
+            Split(batch);
             return;
         }
 
         // A stream keeps the token with which it was opened, so only a new stream can use a new token.
         _mustReplaceStream |= MayNeedNewToken(code);
-        HandleError(request, code, problem.Detail, problem.ToRejectionOrNull());
+        HandleError(batch, code, problem.Detail, problem.ToRejectionOrNull());
     }
 
-    private void Complete(PendingRequest request, IMessage reply, int? index)
+    private void Complete(Batch batch, IMessage? reply)
     {
-        if (request == _sessionCreation)
+        if (batch == _sessionCreation)
         {
             _sessionCreation = null;
-            SessionId = ((CreateSessionResponse)reply).Id;
-            RewindToOldestRequest();
+            SessionId = ((CreateSessionResponse)reply!).Id;
+            RewindToOldestBatch();
         }
         else
         {
-            _effects.EndedWrites.Add((request, request.TryStoreResult(reply, index)));
+            batch.Complete(reply, _effects.EndedCallers);
         }
 
-        End(request);
+        End(batch);
     }
 
-    /// <summary>
-    /// Puts the <see cref="_unservedRequests"/> at the front of the backlog, to be sent on their own.
-    /// </summary>
-    /// <remarks>They need new numbers, because the session may have stored the responses of their groups.</remarks>
-    private void RequeueUnservedRequests()
+    /// <summary>Sends each caller's request on its own, before all batches that have not been sent yet.</summary>
+    /// <remarks>The parts get new numbers, because the session may have stored the response of the whole.</remarks>
+    private void Split(Batch batch)
     {
-        while (_unservedRequests.TryPop(out var request))
+        End(batch);
+        batch.DropCanceled(_effects.EndedCallers);
+        foreach (var part in batch.Split())
         {
-            Unlink(request);
-            request.Outcome = default;
-            request.IsMergeable = false;
-            request.WasSent = false;
-            request.IsHeldBack = true;
-            request.Node = _backlog.AddFirst(request);
+            Begin(part);
+            part.Node = _lastSplitPart?.Node is { } last ? _backlog.AddAfter(last, part) : _backlog.AddFirst(part);
+            _lastSplitPart = part;
         }
     }
 
-    /// <summary>Handles a member's error. The request's <see cref="WriteOutcome"/> must already include it.</summary>
+    /// <summary>Handles a member's error. The batch's <see cref="WriteOutcome"/> must already include it.</summary>
     /// <param name="rejection">The exception for the caller, if the error is a rejection.</param>
-    private void HandleError(PendingRequest request, OrdoErrorCode? code, string message, OrdoException? rejection)
+    private void HandleError(Batch batch, OrdoErrorCode? code, string message, OrdoException? rejection)
     {
-        request.LastError = message;
-        if (request.HasSession && code?.RequiresNewSession() == true)
+        batch.LastError = message;
+        if (batch.HasSession && code?.RequiresNewSession() == true)
         {
             _isSessionLost = true;
         }
-        else if (request.HasSession && code == OrdoErrorCode.ResponseQuotaExceeded)
+        else if (batch.HasSession && code == OrdoErrorCode.ResponseQuotaExceeded)
         {
-            // The cluster waits for the rejected item's number, so that request must not disappear in a larger group.
-            request.IsMergeable &= request.RequestNumber != request.Group.LastNumber;
-            request.IsHeldBack = true;
+            batch.IsHeldBack = true;
             _throttle.Pause(_now);
         }
-        else if (MayNeedNewToken(code) && !request.HasRetriedWithNewToken)
+        else if (MayNeedNewToken(code) && !batch.HasRetriedWithNewToken)
         {
-            request.HasRetriedWithNewToken = true;
-            Retry(request, withBackoff: false);
+            batch.HasRetriedWithNewToken = true;
+            Retry(batch, withBackoff: false);
         }
-        else if (rejection is null || MayResolveDoubt(request, code))
+        else if (rejection is null)
         {
-            Retry(request, withBackoff: true);
+            Retry(batch, withBackoff: true);
+        }
+        else if (MayResolveDoubt(batch, code))
+        {
+            if (batch.HasSession && !_rejectedInDoubt.Contains(batch))
+            {
+                _rejectedInDoubt.Add(batch);
+            }
+
+            Retry(batch, withBackoff: true);
         }
         else
         {
-            Fail(request, rejection);
+            Fail(batch, rejection);
         }
 
         // A call that was in flight when the client closed must not wait for a new session or for the end of a pause.
-        if (IsClosed && request.IsPending)
+        if (IsClosed && batch.IsPending)
         {
-            Fail(request, CreateClosedError());
+            Fail(batch, CreateClosedError());
         }
     }
 
     /// <summary>
-    /// Returns whether a rejected write is sent again, because an earlier attempt may have succeeded.
+    /// Returns whether a rejected batch is sent again, because an earlier attempt may have succeeded.
     /// </summary>
     /// <remarks>
     /// A rejection that a session would not store, such as one for low disk space, can pass. A later attempt then finds
-    /// the earlier result, which may be a number that would otherwise be lost. A unary call in the session gives up
-    /// instead, because it would hold up the window and thus all requests for IDs.
+    /// the earlier result, which may be a number that would otherwise be lost. A streamed batch tries this until it
+    /// would hold up the window. A unary call in the session gives up at once, because it holds up all others.
     /// </remarks>
-    private static bool MayResolveDoubt(PendingRequest request, OrdoErrorCode? rejection) =>
-        request is { Outcome.IsInDoubt: true, Kind: WriteKind.Streamed or WriteKind.Idempotent }
-        && rejection is { } code
+    private static bool MayResolveDoubt(Batch batch, OrdoErrorCode? rejection) =>
+        batch is { Outcome.IsInDoubt: true, Kind: WriteKind.Streamed or WriteKind.Idempotent }
+        && rejection is { } code and not OrdoErrorCode.Invalid
         && !ErrorTable.Get(code).IsStoredInSession;
 
     /// <summary>Handles a unary call that has ended without an answer from the member.</summary>
     private void HandleLostCall(WriteCall<TConnection> call, MemberCallException failure)
     {
         // If the write had little time left, its timeout says nothing about the member.
-        var hadLittleTime = call.Request.Deadline - call.SentAt <= GetStallTimeout(call.Request.PayloadBytes);
+        var hadLittleTime = call.Batch.Deadline - call.SentAt <= GetStallTimeout(call.Batch.RequestBytes);
         if (!IsClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
         {
             _effects.FailedConnections.Add((call.Connection, failure.Message));
@@ -258,53 +238,55 @@ internal sealed partial class WriteMachine<TConnection>
 
         if (failure is { IsTimeout: true, WasRequestSent: true })
         {
-            call.Request.LastError ??= MemberCallException.TimeoutAdvice;
+            call.Batch.LastError ??= MemberCallException.TimeoutAdvice;
         }
-        else if (call.Request.Kind == WriteKind.Unrepeatable && failure.WasRequestSent)
+        else if (call.Batch.Kind == WriteKind.Unrepeatable && failure.WasRequestSent)
         {
-            call.Request.LastError = failure.Message;
+            call.Batch.LastError = failure.Message;
         }
 
         // The retry needs no delay of its own, because the driver backs off before it connects again.
-        Retry(call.Request, withBackoff: false);
+        Retry(call.Batch, withBackoff: false);
     }
 
-    /// <summary>Schedules the next attempt, or fails the write if it must not have another.</summary>
-    private void Retry(PendingRequest request, bool withBackoff)
+    /// <summary>Schedules the next attempt, and fails the callers that must not have another.</summary>
+    private void Retry(Batch batch, bool withBackoff)
     {
-        var remaining = request.Deadline - _now;
         if (IsClosed)
         {
-            Fail(request, CreateClosedError());
+            Fail(batch, CreateClosedError());
+            return;
         }
-        else if (request.Kind == WriteKind.Unrepeatable && request.Outcome.MayHaveTakenEffect)
+
+        if (batch.Kind == WriteKind.Unrepeatable && batch.Outcome.MayHaveTakenEffect)
         {
-            Fail(request, new OrdoOutcomeUnknownException(request.LastError!));
+            Fail(batch, new OrdoOutcomeUnknownException(batch.LastError!));
+            return;
         }
-        else if (request.IsCanceled && !request.Outcome.MayHaveTakenEffect)
+
+        batch.DropCanceled(_effects.EndedCallers);
+        if (!settings.RetryPolicy.AllowsRetry(batch.Deadline - _now))
         {
-            Fail(request, new OrdoUnavailableException("The call was canceled, and its request was not executed."));
+            FailExpiredCallers(batch, _now + settings.RetryPolicy.MinTimeForAttempt);
         }
-        else if (!settings.RetryPolicy.AllowsRetry(remaining))
+
+        EndIfEmpty(batch);
+        if (batch.IsPending && withBackoff)
         {
-            Fail(request, DescribeTimeout(request));
+            Delay(batch, settings.RetryPolicy.GetDelay(batch.RetryCount++, batch.Deadline - _now));
         }
-        else if (withBackoff)
+        else if (batch.IsPending)
         {
-            Delay(request, settings.RetryPolicy.GetDelay(request.RetryCount++, remaining));
-        }
-        else
-        {
-            MakeDue(request);
+            MakeDue(batch);
         }
     }
 
-    private void Delay(PendingRequest request, TimeSpan delay)
+    private void Delay(Batch batch, TimeSpan delay)
     {
-        request.RetryAt = _now + delay;
-        if (!request.HasSession)
+        batch.RetryAt = _now + delay;
+        if (!batch.HasSession)
         {
-            request.Node = _delayedCalls.AddLast(request);
+            batch.Node = _delayedCalls.AddLast(batch);
         }
     }
 }

@@ -1,24 +1,22 @@
-using Google.Protobuf;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-// Decides what is sent. The stream carries frames, each of which is a batch of requests. Other writes are unary calls.
+// Decides what is sent. The stream carries frames, each with one or more batches. Other writes are unary calls.
 internal sealed partial class WriteMachine<TConnection>
 {
-    private readonly RequestFrameBuilder _frameBuilder = new(settings.CreateNonce);
+    private readonly RequestFrame _frame = new(settings.CreateNonce);
     private readonly SendThrottle _throttle = new(settings.RetryPolicy);
-    private readonly List<IMessage> _groupPayloads = [];
-    private readonly Dictionary<PendingRequest, WriteCall<TConnection>> _callsInFlight = [];
+    private readonly Dictionary<Batch, WriteCall<TConnection>> _callsInFlight = [];
 
     /// <summary>The connection of the open stream, or null while no stream is open.</summary>
     private TConnection? _streamConnection;
 
-    /// <summary>The stream has sent or skipped all requests with a lower number.</summary>
+    /// <summary>The stream has sent or skipped all batches with a lower number.</summary>
     private ulong _nextNumberToSend = 1;
 
     /// <summary>
-    /// How many replies the member owes on the stream, including those for writes that have timed out.
+    /// How many replies the member owes on the stream, including those for batches that have timed out.
     /// </summary>
     private int _unansweredItemCount;
 
@@ -26,64 +24,50 @@ internal sealed partial class WriteMachine<TConnection>
     private bool _mustReplaceStream;
 
     /// <summary>Whether the driver must open a stream, unless it has one.</summary>
-    public bool NeedsStream => SessionId != 0 && _window.Count > (_sessionCall is { Node: null } ? 1 : 0);
+    public bool NeedsStream => SessionId != 0 && (_backlog.Count > 0 || _window.Count > (_sessionCall is null ? 0 : 1));
 
     public bool HasFrameToSend =>
-        _nextNumberToSend < EndOfSendableNumbers && _streamConnection is not null && !_mustReplaceStream;
+        (HasNumberToSend || CanSendFromBacklog) && _streamConnection is not null && !_mustReplaceStream;
 
     public bool HasCallToSend => !IsClosed && (_dueCalls.Count > 0 || IsSessionCallDue);
 
-    /// <summary>
-    /// Whether there seems to be a single caller. If the last frame of replies has completed several writes, more
-    /// requests are likely to follow, and a frame should wait for them.
-    /// </summary>
-    public bool HasSingleCaller => _window.Count == 1 && _answeredCountInLastFrame <= 1;
+    public bool HasSessionAttemptsInFlight => _window.ListBatches().Any(batch => batch.Outcome.IsAwaitingReply);
 
-    public bool HasSessionAttemptsInFlight => _window.ListRequests().Any(request => request.Outcome.IsAwaitingReply);
+    private ulong EndOfThrottle => _window.LowestPendingRequestNumber + (ulong)_throttle.Limit;
 
     /// <summary>The lowest request number that cannot be sent yet.</summary>
-    private ulong EndOfSendableNumbers =>
-        SessionId == 0 || _isSessionLost
-            ? 0
-            : Math.Min(_window.NextRequestNumber, _window.LowestPendingRequestNumber + (ulong)_throttle.Limit);
+    private ulong EndOfSendableNumbers => SessionId == 0 || _isSessionLost ? 0 : EndOfThrottle;
+
+    private bool HasNumberToSend => _nextNumberToSend < Math.Min(_window.NextRequestNumber, EndOfSendableNumbers);
+
+    private bool CanSendFromBacklog =>
+        _backlog.Count > 0 && _window.HasCapacity && _window.NextRequestNumber < EndOfSendableNumbers;
 
     private bool IsSessionCallDue =>
-        _sessionCall is { Node: null, Outcome.IsAwaitingReply: false, RetryAt: null } call
+        _sessionCall is { Outcome.IsAwaitingReply: false, RetryAt: null } call
         && call.RequestNumber < EndOfSendableNumbers;
 
-    /// <summary>Starts a new stream, which sends every pending request again with its original number.</summary>
+    /// <summary>Starts a new stream, which sends every pending batch again with its original number.</summary>
     public void OnStreamOpened(TConnection connection)
     {
         _streamConnection = connection;
         _mustReplaceStream = false;
-        RewindToOldestRequest();
+        RewindToOldestBatch();
     }
 
     /// <summary>Returns the next frame for the stream, or null if nothing can be sent now.</summary>
     /// <remarks>The next call reuses the frame, so the driver must have sent it by then.</remarks>
-    /// <param name="retryCount">How many writes of the frame have been sent before.</param>
-    public ExecuteRequest? TakeFrame(TimeSpan now, out int retryCount)
+    public RequestFrame? TakeFrame(TimeSpan now)
     {
-        retryCount = 0;
         if (!HasFrameToSend)
         {
             return null;
         }
 
-        _frameBuilder.Reset(SessionId, _window.LowestPendingRequestNumber);
-        for (var end = EndOfSendableNumbers; _nextNumberToSend < end; _nextNumberToSend++)
+        _frame.Reset(SessionId, _window.LowestPendingRequestNumber);
+        if (TryAddRetries())
         {
-            // Skip the requests that are in flight, and those whose retry is not due yet.
-            var request = _window.Find(_nextNumberToSend);
-            if (request is { Kind: WriteKind.Streamed, Outcome.IsAwaitingReply: false, RetryAt: null })
-            {
-                if (!_frameBuilder.HasCapacityFor(request))
-                {
-                    break; // This frame is full, so the request is sent in the next frame.
-                }
-
-                retryCount += AddToFrame(request);
-            }
+            AddFromBacklog();
         }
 
         if (_unansweredItemCount == 0)
@@ -91,9 +75,9 @@ internal sealed partial class WriteMachine<TConnection>
             _streamSilentSince = now;
         }
 
-        var itemCount = _frameBuilder.Frame.Items.Count;
+        var itemCount = _frame.Message.Items.Count;
         _unansweredItemCount += itemCount;
-        return itemCount > 0 ? _frameBuilder.Frame : null;
+        return itemCount > 0 ? _frame : null;
     }
 
     /// <summary>Returns the next unary call, or null if none can be sent now.</summary>
@@ -107,114 +91,121 @@ internal sealed partial class WriteMachine<TConnection>
             return null;
         }
 
-        var request = IsSessionCallDue ? _sessionCall! : _dueCalls.First!.Value;
+        var batch = IsSessionCallDue ? _sessionCall! : _dueCalls.First!.Value;
         SessionRequest? session = null;
-        if (request.HasSession)
+        if (batch.HasSession)
         {
-            var number = request.RequestNumber;
-            if (!request.Outcome.MayHaveTakenEffect)
+            if (!batch.Outcome.MayHaveTakenEffect)
             {
-                request.Group = new(number, number, settings.CreateNonce(), request.Payload, request.PayloadBytes);
+                batch.Seal(settings.CreateNonce());
             }
 
             session = new()
             {
                 SessionId = SessionId,
-                RequestNumber = number,
+                RequestNumber = batch.RequestNumber,
                 LowestPending = _window.LowestPendingRequestNumber,
-                Nonce = request.Group.Nonce,
+                Nonce = batch.Nonce,
             };
         }
         else
         {
-            Unlink(request);
+            Unlink(batch);
         }
 
         // A write that cannot be resent to another member waits for as long as its member is alive.
-        var remaining = TimeSpan.FromTicks(Math.Max(0, (UpdateDeadline(request) - now).Ticks));
-        var stallTimeout = GetStallTimeout(request.PayloadBytes);
-        var timeout = request.Kind == WriteKind.Unrepeatable || remaining < stallTimeout ? remaining : stallTimeout;
-        var call = new WriteCall<TConnection>(request, session, connection, now, timeout, IsRetry: request.WasSent);
-        RecordAttempt(request);
-        _callsInFlight.Add(request, call);
+        var remaining = TimeSpan.FromTicks(Math.Max(0, (UpdateDeadline(batch) - now).Ticks));
+        var stallTimeout = GetStallTimeout(batch.RequestBytes);
+        var timeout = batch.Kind == WriteKind.Unrepeatable || remaining < stallTimeout ? remaining : stallTimeout;
+        var call = new WriteCall<TConnection>(batch, session, connection, now, timeout, IsRetry: batch.WasSent);
+        RecordAttempt(batch);
+        _callsInFlight.Add(batch, call);
         return call;
     }
 
-    /// <summary>Adds one item for a request and the rest of its group. Returns how many of them are retries.</summary>
-    private int AddToFrame(PendingRequest request)
+    /// <summary>Adds the batches of the window that are due. Returns false if the frame is full.</summary>
+    private bool TryAddRetries()
     {
-        var retryCount = 0;
-        var group = request.Outcome.MayHaveTakenEffect ? request.Group : FormGroup(request);
-        for (var number = group.FirstNumber; number <= group.LastNumber; number++)
+        for (; HasNumberToSend; _nextNumberToSend++)
         {
-            if (_window.Find(number) is { } grouped)
+            // Skip the batches that are in flight, and those whose retry is not due yet.
+            var batch = _window.Find(_nextNumberToSend);
+            if (batch is { Kind: WriteKind.Streamed, Outcome.IsAwaitingReply: false, RetryAt: null })
             {
-                retryCount += grouped.WasSent ? 1 : 0;
-                grouped.Group = group;
-                RecordAttempt(grouped);
+                if (!_frame.HasCapacityFor(batch))
+                {
+                    return false;
+                }
+
+                AddToFrame(batch);
             }
         }
 
-        _frameBuilder.Add(request);
-        return retryCount;
+        return true;
     }
 
-    private RequestGroup FormGroup(PendingRequest first)
+    private void AddFromBacklog()
     {
-        var (lastNumber, bytes) = (first.RequestNumber, first.PayloadBytes);
-        _groupPayloads.Add(first.Payload);
-        while (_window.Find(lastNumber + 1) is { } next && first.CanMergeWith(next, _groupPayloads.Count))
+        while (CanSendFromBacklog && _backlog.First!.Value is var batch && _frame.HasCapacityFor(batch))
         {
-            lastNumber++;
-            bytes += next.PayloadBytes;
-            _groupPayloads.Add(next.Payload);
+            Unlink(batch);
+            _window.Add(batch);
+            _nextNumberToSend = _window.NextRequestNumber;
+            AddToFrame(batch);
+        }
+    }
+
+    private void AddToFrame(Batch batch)
+    {
+        if (!batch.Outcome.MayHaveTakenEffect)
+        {
+            batch.Seal(_frame.Nonce);
         }
 
-        var payload = _groupPayloads.Count > 1 ? RequestMerger.Merge(_groupPayloads) : first.Payload;
-        _groupPayloads.Clear();
-        return new RequestGroup(first.RequestNumber, lastNumber, _frameBuilder.Nonce, payload, bytes);
+        _frame.Add(batch);
+        RecordAttempt(batch);
     }
 
-    private void RecordAttempt(PendingRequest request)
+    private void RecordAttempt(Batch batch)
     {
-        UpdateDeadline(request);
-        request.RetryAt = null;
-        request.WasSent = true;
-        request.IsHeldBack = false;
-        request.Outcome = request.Outcome.AfterSending();
+        UpdateDeadline(batch);
+        batch.RetryAt = null;
+        batch.WasSent = true;
+        batch.IsHeldBack = false;
+        batch.Outcome = batch.Outcome.AfterSending();
     }
 
     private void ReleaseDueRetries(TimeSpan now)
     {
-        foreach (var request in _window.ListRequests().Concat(_delayedCalls.ToList()))
+        foreach (var batch in _window.ListBatches().Concat(_delayedCalls.ToList()))
         {
-            if (request.RetryAt <= now)
+            if (batch.RetryAt <= now)
             {
-                MakeDue(request);
+                MakeDue(batch);
             }
         }
     }
 
-    private void MakeDue(PendingRequest request)
+    private void MakeDue(Batch batch)
     {
-        request.RetryAt = null;
-        if (request.HasSession)
+        batch.RetryAt = null;
+        if (batch.HasSession)
         {
-            _nextNumberToSend = Math.Min(_nextNumberToSend, request.RequestNumber);
+            _nextNumberToSend = Math.Min(_nextNumberToSend, batch.RequestNumber);
         }
         else
         {
-            Unlink(request);
-            request.Node = _dueCalls.AddLast(request);
+            Unlink(batch);
+            batch.Node = _dueCalls.AddLast(batch);
         }
     }
 
-    /// <summary>Makes all requests of the session due, so that they are sent again in their original order.</summary>
-    private void RewindToOldestRequest()
+    /// <summary>Makes all batches of the window due, so that they are sent again in their original order.</summary>
+    private void RewindToOldestBatch()
     {
-        foreach (var request in _window.ListRequests())
+        foreach (var batch in _window.ListBatches())
         {
-            request.RetryAt = null;
+            batch.RetryAt = null;
         }
 
         _nextNumberToSend = _window.LowestPendingRequestNumber;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
@@ -10,7 +9,7 @@ internal sealed partial class WriteMachine<TConnection>
     public static readonly TimeSpan AcknowledgmentDelay = TimeSpan.FromMilliseconds(1500);
 
     /// <summary>The write that is creating the session, or null. It is retried like any other write.</summary>
-    private PendingRequest? _sessionCreation;
+    private Batch? _sessionCreation;
 
     /// <summary>
     /// Whether the session has become unusable. The machine sends nothing more in it, but awaits the attempts that are
@@ -26,13 +25,15 @@ internal sealed partial class WriteMachine<TConnection>
     /// <summary>When a machine that is not busy needs one more <see cref="Tick"/>, or null if it needs none.</summary>
     public TimeSpan? AcknowledgeAt { get; private set; }
 
-    /// <summary>Starts to create a session if writes wait for one, and gives up if none waits any longer.</summary>
+    private bool NeedsSession => _window.Count > 0 || _backlog.Count > 0;
+
+    /// <summary>Starts to create a session if batches wait for one, and gives up if none waits any longer.</summary>
     private void UpdateSessionCreation()
     {
-        if (SessionId == 0 && _window.Count > 0 && _sessionCreation is null)
+        if (SessionId == 0 && NeedsSession && _sessionCreation is null)
         {
-            _sessionCreation = new SessionCreation();
-            PendingCount++;
+            _sessionCreation = new Batch(new CreateSessionRequest(), WriteKind.Expiring);
+            Begin(_sessionCreation);
             var delay = settings.RetryPolicy.GetDelayBeforeNewSession(_lostSessionCountSinceProgress);
             if (delay == TimeSpan.Zero)
             {
@@ -45,7 +46,7 @@ internal sealed partial class WriteMachine<TConnection>
                 + "quota is large enough for all of its clients.";
             Delay(_sessionCreation, delay);
         }
-        else if (_sessionCreation is { Outcome.IsAwaitingReply: false } && _window.Count == 0)
+        else if (_sessionCreation is { Outcome.IsAwaitingReply: false } && !NeedsSession)
         {
             End(_sessionCreation);
             _sessionCreation = null;
@@ -53,25 +54,25 @@ internal sealed partial class WriteMachine<TConnection>
     }
 
     /// <summary>
-    /// Fails the writes that may have been executed in the lost session, because a new session would not recognize
-    /// their retries. All other writes move to the new session.
+    /// Fails the batches that may have been executed in the lost session, because a new session would not recognize
+    /// their retries. All other batches move to the new session.
     /// </summary>
     private void ForgetSession()
     {
         _isSessionLost = false;
         _lostSessionCountSinceProgress++;
         SessionId = 0;
-        FailSessionWritesWhere(static request =>
-            request.Outcome.MayHaveTakenEffect
-                ? new OrdoOutcomeUnknownException(
-                    "Its client session has ended or is shared with a copy of this process, so the result cannot be "
-                        + $"retrieved.{request.RetryAdvice}"
-                )
-                : null
-        );
+        foreach (var batch in _window.ListBatches().Where(static batch => batch.Outcome.MayHaveTakenEffect))
+        {
+            var cause = new OrdoOutcomeUnknownException(
+                "Its client session has ended or is shared with a copy of this process, so the result cannot be "
+                    + $"retrieved.{batch.RetryAdvice}"
+            );
+            Fail(batch, cause);
+        }
     }
 
-    /// <summary>Records that the cluster has answered this many requests of the session.</summary>
+    /// <summary>Records that the cluster has answered this many batches of the session.</summary>
     private void RecordProgress(int answeredCount)
     {
         if (answeredCount > 0)
@@ -102,21 +103,5 @@ internal sealed partial class WriteMachine<TConnection>
             AcknowledgeAt = null;
             _effects.Acknowledgment = new() { Id = SessionId, LowestPending = _window.NextRequestNumber };
         }
-    }
-
-    /// <summary>A write without a caller and without a deadline. It lasts while other writes wait for it.</summary>
-    private sealed class SessionCreation : PendingRequest
-    {
-        public SessionCreation()
-        {
-            Initialize(new CreateSessionRequest(), timeout: default, CancellationToken.None);
-            Kind = WriteKind.Expiring;
-            Deadline = TimeSpan.MaxValue;
-            IsPending = true;
-        }
-
-        protected override void StoreResult(IMessage reply, int? index) => throw new NotSupportedException();
-
-        public override void Complete(Exception? failure) => throw new NotSupportedException();
     }
 }

@@ -1,8 +1,8 @@
 namespace Ordo.Client.Requests;
 
 /// <summary>
-/// Decides when each write of a client is sent, when it is sent again, and how it ends. It is a pure state machine,
-/// which performs no I/O, reads no clock and takes no locks.
+/// Decides when each <see cref="Batch"/> of a client is sent, when it is sent again, and how it ends. It is a pure
+/// state machine, which performs no I/O, reads no clock and takes no locks.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -11,7 +11,7 @@ namespace Ordo.Client.Requests;
 /// it with simulated members. Each <c>now</c> is a reading of the driver's monotonic clock.
 /// </para>
 /// <para>
-/// The frequent writes share one gRPC stream, and all others are unary calls. The rules are the same for both. Writes
+/// The frequent writes share one gRPC stream, and all others are unary calls. The rules are the same for both. Batches
 /// in the client session get consecutive numbers from a <see cref="RequestWindow"/>. A retry keeps its number, and the
 /// cluster executes each number only once. A write without a session is sent again only if its <see cref="WriteKind"/>
 /// makes that safe.
@@ -26,28 +26,29 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     /// <summary>The longest time between two calls of <see cref="Tick"/> while the machine is busy.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
-    private const int MaxWaitingRequests = 1_000_000;
-
-    // A pending request is in the window, in one of the four lists, or a sessionless call in flight.
+    // A pending batch is in the window, in one of the four lists, or a sessionless call in flight.
     private readonly RequestWindow _window = new();
 
-    /// <summary>The requests that wait for a number, oldest first. It is empty unless the window is full.</summary>
-    private readonly LinkedList<PendingRequest> _backlog = [];
+    /// <summary>The streamed batches that have not been sent and have no number yet, oldest first.</summary>
+    private readonly LinkedList<Batch> _backlog = [];
 
-    /// <summary>The unary calls in the session that wait for <see cref="_sessionCall"/> to end.</summary>
-    private readonly LinkedList<PendingRequest> _queuedSessionCalls = [];
+    /// <summary>The unary calls in the session that wait to become the <see cref="_sessionCall"/>.</summary>
+    private readonly LinkedList<Batch> _queuedSessionCalls = [];
 
     /// <summary>The sessionless calls that can be sent now.</summary>
-    private readonly LinkedList<PendingRequest> _dueCalls = [];
+    private readonly LinkedList<Batch> _dueCalls = [];
 
-    /// <summary>The sessionless calls that wait for their <see cref="PendingRequest.RetryAt"/>.</summary>
-    private readonly LinkedList<PendingRequest> _delayedCalls = [];
+    /// <summary>The sessionless calls that wait for their <see cref="Batch.RetryAt"/>.</summary>
+    private readonly LinkedList<Batch> _delayedCalls = [];
+
+    /// <summary>The batches of the window that are being retried after a rejection, to resolve a doubt.</summary>
+    private readonly List<Batch> _rejectedInDoubt = [];
 
     /// <summary>
-    /// The only unary call that may use the session now. Concurrent calls could overtake each other, so that a sequence
-    /// would be updated before it has been created.
+    /// The only unary call in the window. Concurrent calls could overtake each other, so that a sequence would be
+    /// updated before it has been created.
     /// </summary>
-    private PendingRequest? _sessionCall;
+    private Batch? _sessionCall;
 
     private WriteEffects<TConnection> _effects = new();
     private TimeSpan _now;
@@ -55,97 +56,47 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>How many writes have not ended yet.</summary>
+    /// <summary>How many batches have not ended yet.</summary>
     public int PendingCount { get; private set; }
 
     /// <summary>Whether the driver must keep calling <see cref="Tick"/>.</summary>
     public bool IsBusy => !IsClosed && (PendingCount > 0 || _unansweredItemCount > 0);
 
-    /// <summary>Adds a write. Returns an error instead if the machine is closed or has too many writes.</summary>
-    public Exception? Submit(PendingRequest request, TimeSpan now)
+    /// <summary>Adds a batch. The machine must not be closed.</summary>
+    public void Submit(Batch batch, TimeSpan now)
     {
-        if (IsClosed)
-        {
-            return new ObjectDisposedException(typeof(OrdoClient).FullName);
-        }
-
-        if (PendingCount >= MaxWaitingRequests)
-        {
-            return new OrdoUnavailableException(
-                $"The client has reached its limit of {MaxWaitingRequests} waiting requests. "
-                    + "Retry after some have completed."
-            );
-        }
-
+        ObjectDisposedException.ThrowIf(IsClosed, typeof(OrdoClient));
         _now = now;
-        PendingCount++;
-        request.IsPending = true;
-        request.Kind = WriteKinds.Classify(request.Payload, settings.UseSessions);
-        request.Deadline = now + request.Timeout;
-        switch (request.Kind)
+        Begin(batch);
+        var list = batch.Kind switch
         {
-            case WriteKind.Streamed when _window.HasCapacity:
-                request.IsHeldBack = _throttle.IsSlowingDown;
-                _window.Add(request);
-                break;
-            case WriteKind.Streamed:
-                request.IsHeldBack = true;
-                request.Node = _backlog.AddLast(request);
-                break;
-            case WriteKind.SessionCall:
-                request.IsHeldBack = _sessionCall is not null;
-                request.Node = _queuedSessionCalls.AddLast(request);
-                break;
-            default:
-                request.Node = _dueCalls.AddLast(request);
-                break;
-        }
-
+            WriteKind.Streamed => _backlog,
+            WriteKind.SessionCall => _queuedSessionCalls,
+            _ => _dueCalls,
+        };
+        batch.Node = list.AddLast(batch);
         Advance();
-        return null;
     }
 
-    /// <summary>
-    /// Handles a caller that has stopped waiting. A write that may have taken effect continues, so that the application
-    /// can still learn its result.
-    /// </summary>
-    /// <returns>The exception for the caller, or null if the write has already ended.</returns>
-    public Exception? Cancel(PendingRequest request, TimeSpan now)
+    /// <summary>Ends a batch if its last caller has canceled before any attempt could take effect.</summary>
+    public void OnCallerCanceled(Batch batch, TimeSpan now)
     {
-        if (!request.IsPending)
-        {
-            return null;
-        }
-
         _now = now;
-        if (!request.Outcome.MayHaveTakenEffect)
-        {
-            End(request);
-            Advance();
-            return new OperationCanceledException(
-                "The call was canceled before its request was executed. Nothing was changed in the cluster.",
-                request.CancellationToken
-            );
-        }
-
-        request.IsCanceled = true;
-        var canceled = request.DetachCaller();
-        return request.Kind == WriteKind.Expiring
-            ? new OperationCanceledException(request.CancellationToken)
-            : canceled;
+        EndIfEmpty(batch);
+        Advance();
     }
 
-    /// <summary>Fails the expired writes, releases the retries that are due, and checks for silent members.</summary>
+    /// <summary>Fails the expired callers, releases the retries that are due, and checks for silent members.</summary>
     /// <param name="lastConnectionError">Explains the timeout of a write that no member has answered.</param>
     public void Tick(TimeSpan now, string lastConnectionError)
     {
         _now = now;
         _lastConnectionError = lastConnectionError;
-        FailWhere(request => UpdateDeadline(request) <= now ? DescribeTimeout(request) : null);
+        FailExpiredCallers();
         if (_throttle.IsPauseOver(now) && !HasSessionAttemptsInFlight)
         {
             _throttle.Resume();
-            RewindToOldestRequest();
+            RewindToOldestBatch();
         }
 
         ReleaseDueRetries(now);
@@ -156,23 +107,24 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
 
     /// <summary>Handles an error that keeps the client from connecting to any member.</summary>
     /// <param name="isPermanent">
-    /// False for a TLS or authentication error, which may pass. It fails only the writes that certainly had no effect,
+    /// False for a TLS or authentication error, which may pass. It fails only the batches that certainly had no effect,
     /// and the others keep waiting for their results.
     /// </param>
     public void OnNoUsableMember(OrdoException error, bool isPermanent)
     {
         // An open stream can still bring replies, for example while an embedded member is stopping.
-        FailWhere(request =>
-            !request.Outcome.IsAwaitingReply && (isPermanent || !request.Outcome.IsInDoubt) ? error : null
+        FailAll(
+            ListBatches().Where(batch => !batch.Outcome.IsAwaitingReply && (isPermanent || !batch.Outcome.IsInDoubt)),
+            error
         );
         Advance();
     }
 
-    /// <summary>Fails the pending writes, and accepts no new ones. The driver must abort the calls in flight.</summary>
+    /// <summary>Fails all batches, and accepts no new ones. The driver must abort the calls in flight.</summary>
     public void Close()
     {
         IsClosed = true;
-        FailWhere(_ => CreateClosedError());
+        FailAll(ListBatches(), CreateClosedError());
     }
 
     /// <summary>Returns what the driver must do because of the events since the last call.</summary>
@@ -187,7 +139,7 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     private static OrdoUnavailableException CreateClosedError() =>
         new("The client was closed before the call completed.");
 
-    /// <summary>Lets waiting writes move up. It runs at the end of every event that can make space for them.</summary>
+    /// <summary>Lets waiting batches move up. It runs at the end of every event that can make space for them.</summary>
     private void Advance()
     {
         if (_isSessionLost && !HasSessionAttemptsInFlight)
@@ -195,40 +147,80 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
             ForgetSession();
         }
 
-        if (_sessionCall is null && _queuedSessionCalls.First?.Value is { } call)
+        UnpinWindow();
+
+        // An administrative write does not wait behind a long backlog of requests for IDs.
+        if (_sessionCall is null && _window.HasCapacity && _queuedSessionCalls.First?.Value is { } call)
         {
-            // An administrative write does not wait behind a long backlog of requests for IDs.
             Unlink(call);
             _sessionCall = call;
-            call.Node = _backlog.AddFirst(call);
-        }
-
-        while (_window.HasCapacity && _backlog.First?.Value is { } request)
-        {
-            Unlink(request);
-            _window.Add(request);
+            _window.Add(call);
         }
 
         UpdateSessionCreation();
     }
 
-    /// <summary>Returns the deadline. A request that is held back does not time out while others complete.</summary>
-    private TimeSpan UpdateDeadline(PendingRequest request)
+    /// <summary>Keeps a batch that fails again and again from holding up those that succeed.</summary>
+    /// <remarks>The window cannot slide past its oldest batch, however many later ones have completed.</remarks>
+    private void UnpinWindow()
     {
-        if (request.IsHeldBack && _throttle.LastProgressAt + request.Timeout > request.Deadline)
+        if (_rejectedInDoubt.Count > 0 && (!_window.HasCapacity || _window.NextRequestNumber >= EndOfThrottle))
         {
-            request.Deadline = _throttle.LastProgressAt + request.Timeout;
+            foreach (var batch in _rejectedInDoubt.ToList())
+            {
+                Fail(batch, new OrdoOutcomeUnknownException($"Its retry was rejected. {batch.LastError}"));
+            }
         }
 
-        return request.Deadline;
+        // A batch that has had no effect can simply take a new number.
+        while (
+            _window is { HasFreeNumber: false, Count: <= RequestWindow.Capacity / 2 }
+            && _window.Oldest is { RetryAt: not null, Outcome.MayHaveTakenEffect: false } overtaken
+        )
+        {
+            _window.Remove(overtaken);
+            _window.Add(overtaken);
+        }
     }
 
-    private OrdoException DescribeTimeout(PendingRequest request)
+    /// <summary>Returns the next deadline. A batch that is held back does not time out while others complete.</summary>
+    private TimeSpan UpdateDeadline(Batch batch)
     {
-        var within = $"within {request.Timeout.TotalSeconds:0.###} s";
-        var sessionError = request.HasSession ? _sessionCreation?.LastError : null;
-        var lastError = sessionError ?? request.LastError;
-        if (!request.Outcome.MayHaveTakenEffect)
+        if (batch.IsHeldBack)
+        {
+            batch.RestartTimeoutAt(_throttle.LastProgressAt);
+        }
+
+        return batch.Deadline;
+    }
+
+    private void FailExpiredCallers()
+    {
+        // The queues can be long. They are ordered by age, so the search ends at the first batch that is too young.
+        bool IsOldEnough(Batch batch) =>
+            batch.OriginalDeadline <= _now && _throttle.LastProgressAt + batch.Timeout <= _now;
+        var candidates = ListWindow()
+            .Concat(_backlog.TakeWhile(IsOldEnough))
+            .Concat(_queuedSessionCalls.TakeWhile(IsOldEnough))
+            .Concat(ListSessionlessCalls());
+        foreach (var batch in candidates.Where(batch => UpdateDeadline(batch) <= _now).ToList())
+        {
+            FailExpiredCallers(batch, _now);
+        }
+    }
+
+    private void FailExpiredCallers(Batch batch, TimeSpan time)
+    {
+        batch.FailExpired(time, DescribeTimeout(batch), _effects.EndedCallers);
+        EndIfEmpty(batch);
+    }
+
+    private OrdoException DescribeTimeout(Batch batch)
+    {
+        var within = $"within {batch.Timeout.TotalSeconds:0.###} s";
+        var sessionError = batch.HasSession ? _sessionCreation?.LastError : null;
+        var lastError = sessionError ?? batch.LastError;
+        if (!batch.Outcome.MayHaveTakenEffect)
         {
             return new OrdoUnavailableException(
                 $"No member completed the call {within}. Last error: {lastError ?? _lastConnectionError}"
@@ -236,95 +228,82 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
         }
 
         var detail = lastError is null ? "" : $" Last error: {lastError}";
-        return new OrdoOutcomeUnknownException($"No result arrived {within}.{request.RetryAdvice}{detail}");
+        return new OrdoOutcomeUnknownException($"No result arrived {within}.{batch.RetryAdvice}{detail}");
     }
 
-    /// <summary>Fails each write for which the function returns a cause, except the unary calls in flight.</summary>
+    /// <summary>Lists the batches that have callers, except the unary calls in flight.</summary>
     /// <remarks>
     /// The driver reports the end of every unary call, at the latest at its deadline. Only that report shows whether
     /// the request has left this process, and thus whether its outcome is unknown.
     /// </remarks>
-    private void FailWhere(Func<PendingRequest, OrdoException?> getCause)
+    private IEnumerable<Batch> ListBatches() => ListSessionBatches().Concat(ListSessionlessCalls());
+
+    private IEnumerable<Batch> ListSessionBatches() => ListWindow().Concat(_backlog).Concat(_queuedSessionCalls);
+
+    private IEnumerable<Batch> ListWindow() =>
+        _window.ListBatches().Where(static batch => batch.Kind == WriteKind.Streamed || !batch.Outcome.IsAwaitingReply);
+
+    private IEnumerable<Batch> ListSessionlessCalls() =>
+        _dueCalls.Concat(_delayedCalls).Where(call => call != _sessionCreation);
+
+    private void FailAll(IEnumerable<Batch> batches, OrdoException cause)
     {
-        FailSessionWritesWhere(getCause);
-        foreach (var request in _dueCalls.Concat(_delayedCalls).ToList())
+        foreach (var batch in batches.ToList())
         {
-            if (request != _sessionCreation && getCause(request) is { } cause)
-            {
-                Fail(request, cause);
-            }
+            Fail(batch, cause);
         }
     }
 
-    private void FailSessionWritesWhere(Func<PendingRequest, OrdoException?> getCause)
+    private void Fail(Batch batch, OrdoException cause)
     {
-        foreach (var request in _window.ListRequests())
-        {
-            if (!_callsInFlight.ContainsKey(request) && getCause(request) is { } cause)
-            {
-                Fail(request, cause);
-            }
-        }
-
-        // The session call may be at the front of the backlog. Apart from that, these lists are ordered by age. They
-        // can be long, so the search ends at the first request that does not fail.
-        foreach (var list in (LinkedList<PendingRequest>[])[_backlog, _queuedSessionCalls])
-        {
-            for (var node = list.First; node is not null; )
-            {
-                var request = node.Value;
-                node = node.Next;
-                if (getCause(request) is { } cause)
-                {
-                    Fail(request, cause);
-                }
-                else if (request != _sessionCall)
-                {
-                    break;
-                }
-            }
-        }
-    }
-
-    /// <summary>
-    /// Ends a write with an error. Its <see cref="WriteOutcome"/> decides which kind the caller gets.
-    /// </summary>
-    private void Fail(PendingRequest request, OrdoException cause)
-    {
-        End(request);
-        if (request == _sessionCreation)
+        End(batch);
+        batch.Fail(cause, _effects.EndedCallers);
+        if (batch == _sessionCreation)
         {
             _sessionCreation = null;
-            FailSessionWritesWhere(_ => cause);
-        }
-        else
-        {
-            _effects.EndedWrites.Add((request, request.Outcome.ToException(cause)));
+            FailAll(ListSessionBatches(), cause);
         }
     }
 
-    private void End(PendingRequest request)
+    private void Begin(Batch batch)
     {
-        Unlink(request);
+        PendingCount++;
+        batch.IsPending = true;
+        batch.IsHeldBack = batch.HasSession;
+    }
+
+    private void EndIfEmpty(Batch batch)
+    {
+        if (batch is { IsPending: true, WaitingCount: 0 } && batch != _sessionCreation)
+        {
+            End(batch);
+        }
+    }
+
+    private void End(Batch batch)
+    {
+        Unlink(batch);
+        batch.Close();
         PendingCount--;
-        request.IsPending = false;
-        if (request == _sessionCall)
+        batch.IsPending = false;
+        _rejectedInDoubt.Remove(batch);
+        if (batch == _sessionCall)
         {
             _sessionCall = null;
         }
     }
 
-    /// <summary>Removes a request from the window or the list that holds it, if any.</summary>
-    private void Unlink(PendingRequest request)
+    /// <summary>Removes a batch from the window or the list that holds it, if any.</summary>
+    private void Unlink(Batch batch)
     {
-        if (request.Node is { } node)
+        if (batch.Node is { } node)
         {
             node.List!.Remove(node);
-            request.Node = null;
+            batch.Node = null;
         }
         else
         {
-            _window.Remove(request);
+            _window.Remove(batch);
         }
     }
 }

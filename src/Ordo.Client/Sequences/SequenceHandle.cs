@@ -26,7 +26,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default) =>
         IssueAsync(
             GetIdRequest(count: 1, idempotencyKey),
-            static (reply, indexInGroup) => RequestMerger.ReadIds(reply, indexInGroup).First,
+            static share => share.FirstId,
             static id => id,
             cancellationToken
         );
@@ -38,7 +38,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     ) =>
         IssueAsync(
             GetIdRequest(count, idempotencyKey),
-            RequestMerger.ReadIds,
+            static share => share.ToIdRange(),
             static ids => ids.First,
             cancellationToken
         );
@@ -221,28 +221,40 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
 
     private ValueTask<TResult> IssueAsync<TResult>(
         NextRequest request,
-        ResultReader<TResult> readResult,
+        Func<ReplyShare, TResult> toResult,
         Func<TResult, long> getFirstId,
         CancellationToken cancellationToken
     ) =>
         OrdoClientTelemetry.HasNextIdCallListeners
-            ? IssueWithTelemetryAsync(request, readResult, getFirstId, cancellationToken)
-            : client.ExecuteAsync(request, readResult, _declaration, cancellationToken);
+            ? IssueWithTelemetryAsync(request, toResult, getFirstId, cancellationToken)
+            : client.ExecuteAsync(request, toResult, _declaration, cancellationToken);
 
-    // This is a separate method so that calls without telemetry allocate no closure.
-    private ValueTask<TResult> IssueWithTelemetryAsync<TResult>(
+    private async ValueTask<TResult> IssueWithTelemetryAsync<TResult>(
         NextRequest request,
-        ResultReader<TResult> readResult,
+        Func<ReplyShare, TResult> toResult,
         Func<TResult, long> getFirstId,
         CancellationToken cancellationToken
-    ) =>
-        OrdoClientTelemetry.MeasureNextIdCallAsync(
+    )
+    {
+        using var call = OrdoClientTelemetry.StartNext(
             name,
-            request.HasCount ? (int)request.Count : 1,
-            client.Settings.RealClock,
-            () => client.ExecuteAsync(request, readResult, _declaration, cancellationToken),
-            getFirstId
+            BatchCodec.CountResults(request),
+            client.Settings.RealClock
         );
+        try
+        {
+            var result = await client
+                .ExecuteAsync(request, toResult, _declaration, cancellationToken)
+                .ConfigureAwait(false);
+            call.RecordSuccess(getFirstId(result));
+            return result;
+        }
+        catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
+        {
+            call.RecordFailure(failure);
+            throw;
+        }
+    }
 
     private async Task<AdvanceResult> AdvanceAsync(
         AdvanceSequenceRequest request,

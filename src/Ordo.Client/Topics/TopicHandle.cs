@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Client.Declarations;
@@ -31,13 +32,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckMessage(message.Data, message.ContentType, message.Headers);
         var request = CreatePublishRequest(idempotencyKey, expectedOffset);
-        request.Messages.Add(ToProtoMessage(message, TraceHeaders.Capture()));
-        return client.ExecuteAsync(
-            request,
-            static (reply, indexInGroup) => RequestMerger.ReadOffsets(reply, indexInGroup).First,
-            _declaration,
-            cancellationToken
-        );
+        return PublishAsync(request, [message], static share => share.FirstOffset, cancellationToken);
     }
 
     public ValueTask<OffsetRange> PublishAsync(
@@ -49,8 +44,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckMessageBatch(messages);
         var request = CreatePublishRequest(idempotencyKey, expectedOffset);
-        request.Messages.Add(ToProtoMessages(messages));
-        return client.ExecuteAsync(request, RequestMerger.ReadOffsets, _declaration, cancellationToken);
+        return PublishAsync(request, messages, static share => share.ToOffsetRange(), cancellationToken);
     }
 
     public async IAsyncEnumerable<TopicMessage> WatchAsync(
@@ -263,9 +257,44 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         return result;
     }
 
-    private static IEnumerable<Protocol.V1.NewMessage> ToProtoMessages(IReadOnlyList<NewMessage> messages)
+    private ValueTask<TResult> PublishAsync<TResult>(
+        PublishRequest request,
+        IReadOnlyList<NewMessage> messages,
+        Func<ReplyShare, TResult> toResult,
+        CancellationToken cancellationToken
+    ) =>
+        OrdoClientTelemetry.HasTraceListeners
+            ? SendInSpanAsync(request, messages, toResult, cancellationToken)
+            : SendAsync(request, messages, toResult, cancellationToken);
+
+    /// <remarks>The span starts first, so that the messages carry its context to their consumers.</remarks>
+    private async ValueTask<TResult> SendInSpanAsync<TResult>(
+        PublishRequest request,
+        IReadOnlyList<NewMessage> messages,
+        Func<ReplyShare, TResult> toResult,
+        CancellationToken cancellationToken
+    )
     {
-        // Tracing must not make a valid batch too large.
+        using var span = OrdoClientTelemetry.StartPublish(name, messages.Count);
+        try
+        {
+            return await SendAsync(request, messages, toResult, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
+        {
+            span?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            throw;
+        }
+    }
+
+    private ValueTask<TResult> SendAsync<TResult>(
+        PublishRequest request,
+        IReadOnlyList<NewMessage> messages,
+        Func<ReplyShare, TResult> toResult,
+        CancellationToken cancellationToken
+    )
+    {
+        // Tracing must not make a valid list of messages too large.
         var trace = TraceHeaders.Capture();
         var traceBytes = messages.Count * ClientLimits.GetHeadersSize(trace);
         if (traceBytes > 0 && messages.Sum(ClientLimits.GetMessageSize) + traceBytes > ProtocolLimits.MaxBatchBytes)
@@ -273,7 +302,12 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             trace = null;
         }
 
-        return messages.Select(message => ToProtoMessage(message, trace));
+        for (var i = 0; i < messages.Count; i++)
+        {
+            request.Messages.Add(ToProtoMessage(messages[i], trace));
+        }
+
+        return client.ExecuteAsync(request, toResult, _declaration, cancellationToken);
     }
 
     private PublishRequest CreatePublishRequest(string? idempotencyKey, long? expectedOffset)

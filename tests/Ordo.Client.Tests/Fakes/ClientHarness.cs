@@ -1,6 +1,3 @@
-using Google.Protobuf;
-using Ordo.Client.Requests;
-
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>Runs fake members and a client with seeded random numbers and a clock that stands still.</summary>
@@ -84,19 +81,6 @@ internal sealed class ClientHarness : IAsyncDisposable
             ClusterIdCheckTimeout = LongTimeout,
             CloseSessionTimeout = LongTimeout,
         };
-    }
-
-    /// <summary>Submits a request directly to the stream. The result is an ID of a sequence with step 1.</summary>
-    public PendingRequest<long> Submit(IMessage payload)
-    {
-        var request = PendingRequest<long>.Rent(
-            payload,
-            (reply, indexInGroup) => ((Ordo.Protocol.V1.NextResponse)reply).First + (indexInGroup ?? 0),
-            Client.Settings.CallTimeout,
-            CancellationToken.None
-        );
-        Client.WriteInvoker.Submit(request);
-        return request;
     }
 
     public async ValueTask DisposeAsync()

@@ -46,9 +46,9 @@ public sealed class LockRequestTests
         var member = harness.FakeMembers[0];
         var held = await harness.Client.GetLock("job").AcquireAsync(TestContext.Current.CancellationToken);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
-        foreach (var _ in Enumerable.Range(0, earlierRequestCount))
+        for (var i = 0; i < earlierRequestCount; i++)
         {
-            harness.Submit(new NextRequest { Name = "orders" });
+            _ = harness.Client.GetSequence("orders").NextUnmergedAsync();
         }
 
         var lease = Assert.Single(harness.Client.Leases.CopyLeases());

@@ -172,6 +172,42 @@ public sealed class RequestLoopTests
     }
 
     [Fact]
+    public async Task Callers_that_block_after_they_resume_do_not_hold_up_the_others()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var mayConnect = new TaskCompletionSource();
+        harness.FakeMembers[0].BeforeUnaryCallHook = _ => mayConnect.Task;
+        var orders = harness.Client.GetSequence("orders");
+        using var mayContinue = new ManualResetEventSlim();
+        var calls = Enumerable.Range(0, 10).Select(index => CallTwiceAsync(blocks: index is 0 or 9)).ToList();
+        mayConnect.SetResult();
+
+        try
+        {
+            await Task.WhenAll(calls[1..9]).WaitAsync(Eventually.DefaultTimeout);
+        }
+        finally
+        {
+            mayContinue.Set();
+        }
+
+        Assert.Equal(Enumerable.Range(11, 10).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+
+        async Task<long> CallTwiceAsync(bool blocks)
+        {
+#pragma warning disable xUnit1030 // The caller must run on the thread that resumes it.
+            await orders.NextAsync().ConfigureAwait(false);
+#pragma warning restore xUnit1030
+            if (blocks)
+            {
+                mayContinue.Wait();
+            }
+
+            return await orders.NextAsync();
+        }
+    }
+
+    [Fact]
     public async Task Premature_GetResult_throws_without_losing_the_result()
     {
         await using var harness = await ClientHarness.StartAsync();
@@ -180,9 +216,14 @@ public sealed class RequestLoopTests
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
-        // Enqueue the request directly, because this test needs the request's own ValueTask. NextAsync would wrap it in
+        // Start the write directly, because this test needs the caller's own ValueTask. NextAsync would wrap it in
         // an ordinary task whenever a concurrent test has a telemetry listener attached.
-        var early = harness.Submit(new NextRequest { Name = "orders" }).CallerTask;
+        var early = harness.Client.ExecuteAsync(
+            new NextRequest { Name = "orders" },
+            static share => share.FirstId,
+            declaration: null,
+            CancellationToken.None
+        );
         await received.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Ordo.Client.Requests;
 using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
@@ -38,7 +37,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
 
         var ids = await Task.WhenAll(calls);
         Assert.Equal([100, 110, 120], ids);
-        Assert.Equal([(3UL, 3U)], _receivedItems);
+        Assert.Equal([(1UL, 3U)], _receivedItems);
     }
 
     [Fact]
@@ -52,8 +51,6 @@ public sealed class RequestMergingTests : IAsyncLifetime
             Orders.NextRangeAsync(2).AsTask(),
             .. StartCalls(1),
             _harness.Client.GetSequence("orders", mustExist: true).NextAsync().AsTask(),
-            .. StartCalls(1),
-            _harness.Client.GetSequence("invoices").NextAsync().AsTask(),
             .. StartCalls(1),
             Orders.WithFence(new LockFence("job", 1)).NextAsync().AsTask(),
         ];
@@ -93,16 +90,19 @@ public sealed class RequestMergingTests : IAsyncLifetime
         Assert.Equal([1, 2, 3], ids);
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => calls[1]);
         Assert.Equal(OrdoErrorCode.QuotaExceeded, rejection.ErrorCode);
-        Assert.Equal([(4UL, 4U), (4UL, 4U)], _receivedItems);
+        Assert.Equal([(1UL, 4U), (1UL, 4U)], _receivedItems);
     }
 
     [Fact]
-    public async Task Discarded_or_missing_result_within_a_group_is_an_unknown_outcome()
+    public async Task Discarded_result_within_a_group_is_an_unknown_outcome()
     {
         Member.NextIdReplyOverride = item =>
         {
             var problem = FakeCluster.CreateErrorReply(item, OrdoErrorCode.ResponseDiscarded).Problem;
-            Protocol.V1.NextGroupResult[] results = [new() { Problem = problem }];
+            Protocol.V1.NextGroupResult[] results =
+            [
+                .. item.NextGroup.Requests.Select(_ => new Protocol.V1.NextGroupResult { Problem = problem }),
+            ];
             return new()
             {
                 RequestNumber = item.RequestNumber,
@@ -114,33 +114,6 @@ public sealed class RequestMergingTests : IAsyncLifetime
 
         await Assert.AllAsync(calls, call => Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call));
         Assert.Single(_receivedItems);
-    }
-
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task Retry_repeats_the_item_even_if_one_of_its_requests_has_timed_out(int expiredIndex)
-    {
-        HandleFirstItem(NextIdRequestHandling.ApplyWithoutReply);
-        PendingRequest<long>[] requests = [Enqueue(), Enqueue(), Enqueue()];
-        var calls = requests.Select(request => request.CallerTask.AsTask()).ToList();
-        _mayConnect.SetResult();
-        await Wait.UntilTrueAsync(() => !_receivedItems.IsEmpty);
-
-        requests[expiredIndex].Deadline = TimeSpan.Zero;
-        _harness.Clock.Advance(ClientHarness.TickInterval);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => calls[expiredIndex]);
-        Member.AbortConnections();
-
-        foreach (var index in Enumerable.Range(0, calls.Count).Except([expiredIndex]))
-        {
-            Assert.Equal(index + 1, await _harness.Client.SkipBackoffsAsync(calls[index]));
-        }
-
-        Assert.Equal([(3UL, 3U), (3UL, 3U)], _receivedItems);
-
-        PendingRequest<long> Enqueue() => _harness.Submit(new Protocol.V1.NextRequest { Name = "orders" });
     }
 
     [Fact]
@@ -186,7 +159,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         Assert.Equal(OrdoErrorCode.Exhausted, rejection.ErrorCode);
         var ids = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
         Assert.Equal([long.MaxValue - 1, long.MaxValue], ids);
-        Assert.Equal([(5UL, 5U), (6UL, 1U), (7UL, 1U), (8UL, 1U), (9UL, 1U), (10UL, 1U)], _receivedItems);
+        Assert.Equal([(1UL, 5U), (2UL, 1U), (3UL, 1U), (4UL, 1U), (5UL, 1U), (6UL, 1U)], _receivedItems);
     }
 
     [Fact]
@@ -201,7 +174,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         var ids = await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls));
 
         Assert.Equal([1, 2, 3], ids);
-        Assert.Equal([(3UL, 3U), (3UL, 3U), (3UL, 3U)], _receivedItems);
+        Assert.Equal([(1UL, 3U), (1UL, 3U), (1UL, 3U)], _receivedItems);
     }
 
     private List<Task<long>> StartCalls(int count) =>

@@ -1,4 +1,5 @@
 using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
@@ -8,7 +9,6 @@ namespace Ordo.Client.Tests.Requests;
 /// </summary>
 public sealed class RequestWindowTests
 {
-    private readonly RequestPool<long> _requestPool = new();
     private readonly RequestWindow _window = new();
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class RequestWindowTests
     public void Random_adds_and_removes_match_a_reference_model()
     {
         var random = new Random(TestSeed.Get());
-        var pending = new SortedDictionary<ulong, PendingRequest>();
+        var pending = new SortedDictionary<ulong, Batch>();
         for (var step = 0; step < 20_000; step++)
         {
             if (pending.Count > 0 && (!_window.HasCapacity || random.Next(2) == 0))
@@ -70,9 +70,12 @@ public sealed class RequestWindowTests
         }
     }
 
-    private List<PendingRequest> AddRequestsToWindow(int count)
+    private List<Batch> AddRequestsToWindow(int count)
     {
-        var requests = Enumerable.Range(0, count).Select(_ => _requestPool.Rent()).ToList<PendingRequest>();
+        var requests = Enumerable
+            .Range(0, count)
+            .Select(_ => new Batch(new NextRequest(), WriteKind.Streamed))
+            .ToList();
         requests.ForEach(_window.Add);
         return requests;
     }

@@ -1,27 +1,12 @@
 using Google.Protobuf;
-using Grpc.Core;
-using Ordo.Client.Connections;
 using Ordo.Client.Requests;
-using Ordo.Client.Tests.Fakes;
-using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Runs the rules for writes without a network. A connection is just the name of its member.</summary>
-public sealed class WriteMachineTests
+/// <summary>Tests when a write is sent, when it is sent again, and how it ends.</summary>
+public sealed class WriteMachineTests : WriteMachineFixture
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly List<string> _leftMembers = [];
-    private readonly List<TimeSpan> _inquiryTimes = [];
-    private readonly HashSet<(ulong Session, ulong Number, ulong Nonce)> _identities = [];
-    private WriteMachine<string> _machine = CreateMachine();
-    private TimeSpan _now;
-    private bool _isStreamOpen;
-    private ulong _sessionCount;
-
     /// <summary>
     /// Each attempt gets the next event of the script, which is an error code, "ok", "lost" for a connection that
     /// breaks after sending, or "unsent" for one that breaks before. The last event repeats. The same table holds for
@@ -53,12 +38,12 @@ public sealed class WriteMachineTests
     [Theory]
     [MemberData(nameof(SessionScripts))]
     public void Streamed_write_follows_the_table(string script, string expected, int sessionCount) =>
-        Assert.Equal((expected, sessionCount), (Run(new NextRequest(), script), (int)_sessionCount));
+        Assert.Equal((expected, sessionCount), (Run(new NextRequest(), script), (int)SessionCount));
 
     [Theory]
     [MemberData(nameof(SessionScripts))]
     public void Call_in_the_session_follows_the_table(string script, string expected, int sessionCount) =>
-        Assert.Equal((expected, sessionCount), (Run(new CreateSequenceRequest(), script), (int)_sessionCount));
+        Assert.Equal((expected, sessionCount), (Run(new CreateSequenceRequest(), script), (int)SessionCount));
 
     [Theory]
     [InlineData("unsent ok", "ok", "ok", "ok")]
@@ -77,11 +62,11 @@ public sealed class WriteMachineTests
         string expiring
     )
     {
-        _machine = CreateMachine(useSessions: false);
+        Batcher = new(useSessions: false);
         Assert.Equal(idempotent, Run(new NextRequest { IdempotencyKey = "k" }, script));
         Assert.Equal(unrepeatable, Run(new NextRequest(), script));
         Assert.Equal(expiring, Run(new CreateLeaseRequest(), script));
-        Assert.Equal(0UL, _sessionCount);
+        Assert.Equal(0UL, SessionCount);
     }
 
     [Theory]
@@ -90,7 +75,7 @@ public sealed class WriteMachineTests
     public void Retries_of_a_write_in_doubt_are_identical(bool isStreamed)
     {
         Run(isStreamed ? new NextRequest() : new CreateSequenceRequest(), "lost unavailable outcome-unknown lost ok");
-        Assert.Single(_identities);
+        Assert.Single(Identities);
     }
 
     [Fact]
@@ -101,13 +86,63 @@ public sealed class WriteMachineTests
     }
 
     [Fact]
+    public void Invalid_write_in_doubt_fails_at_once() =>
+        Assert.Equal("unknown", Run(new NextRequest(), "lost invalid ok"));
+
+    [Fact]
+    public void Rejected_write_in_doubt_fails_when_it_would_fill_the_window()
+    {
+        Run(new NextRequest(), "ok");
+        var rejected = Submit(new NextRequest());
+        Answer(TakeFrame(), "outcome-unknown");
+        Tick();
+        Answer(TakeFrame(), "disk-space-low");
+
+        CompleteWritesWithoutDelay(RequestWindow.Capacity - 2);
+        Assert.Null(rejected.Result);
+
+        CompleteWritesWithoutDelay(2);
+        Assert.Equal("unknown", rejected.Result);
+    }
+
+    [Fact]
+    public void Write_without_effect_takes_a_new_number_when_it_would_fill_the_window()
+    {
+        Run(new NextRequest(), "ok");
+        var delayed = Submit(new NextRequest());
+        Answer(TakeFrame(), "unavailable");
+
+        CompleteWritesWithoutDelay(3 * RequestWindow.Capacity);
+        Tick();
+        Answer(TakeFrame(), "ok");
+
+        Assert.Equal("ok", delayed.Result);
+    }
+
+    [Fact]
+    public void Write_in_doubt_that_is_only_delayed_keeps_its_number_and_its_result()
+    {
+        Run(new NextRequest(), "ok");
+        var delayed = Submit(new NextRequest());
+        Answer(TakeFrame(), "outcome-unknown");
+        CompleteWritesWithoutDelay(RequestWindow.Capacity - 1);
+        Submit(Unmerged());
+        Tick();
+
+        var frame = TakeFrame();
+        Assert.Equal(2UL, Assert.Single(frame.Items).RequestNumber);
+        Answer(frame, "ok");
+        Assert.Equal("ok", delayed.Result);
+    }
+
+    [Fact]
     public void Open_stream_still_delivers_its_replies_after_a_permanent_error()
     {
         Run(new NextRequest(), "ok");
         var (next, call) = (Submit(new NextRequest()), Submit(new DeleteLeaseRequest()));
-        var frame = _machine.TakeFrame(_now, out _)!;
+        var frame = Machine.TakeFrame(Now)!.Message;
 
-        _machine.OnNoUsableMember(new OrdoUnavailableException("Stopping."), isPermanent: true);
+        Machine.OnNoUsableMember(new OrdoUnavailableException("Stopping."), isPermanent: true);
         Answer(frame, "ok");
         Tick();
 
@@ -117,10 +152,10 @@ public sealed class WriteMachineTests
     [Fact]
     public void Backlog_expires_behind_a_younger_call()
     {
-        var burst = Enumerable.Range(0, 3 * RequestWindow.Capacity).Select(_ => Submit(new NextRequest())).ToList();
-        _now += CallTimeout / 2;
+        var burst = Enumerable.Range(0, 3 * RequestWindow.Capacity).Select(_ => Submit(Unmerged())).ToList();
+        Now += CallTimeout / 2;
         var call = Submit(new CreateSequenceRequest());
-        _now += CallTimeout / 2;
+        Now += CallTimeout / 2;
 
         Tick();
 
@@ -132,11 +167,11 @@ public sealed class WriteMachineTests
     public void Second_lost_session_in_a_row_delays_the_next()
     {
         Run(new NextRequest(), "session-not-found ok");
-        Assert.InRange(_now.TotalMilliseconds, 0, 100);
+        Assert.InRange(Now.TotalMilliseconds, 0, 100);
 
-        var startedAt = _now;
+        var startedAt = Now;
         Run(new NextRequest(), "session-not-found session-not-found ok");
-        Assert.InRange((_now - startedAt).TotalMilliseconds, 125, 400);
+        Assert.InRange((Now - startedAt).TotalMilliseconds, 125, 400);
     }
 
     [Theory]
@@ -149,14 +184,14 @@ public sealed class WriteMachineTests
     public void Client_leaves_only_a_member_that_keeps_failing(string script, bool leaves)
     {
         Run(new NextRequest(), script);
-        Assert.Equal(leaves, _leftMembers.Count > 0);
+        Assert.Equal(leaves, LeftMembers.Count > 0);
     }
 
     [Fact]
     public void Client_changes_members_ever_more_slowly_while_none_can_write()
     {
         Run(new NextRequest(), "unavailable");
-        Assert.InRange(_leftMembers.Count, 4, 10);
+        Assert.InRange(LeftMembers.Count, 4, 10);
     }
 
     [Fact]
@@ -164,16 +199,16 @@ public sealed class WriteMachineTests
     {
         Run(new NextRequest(), "ok");
         Submit(new NextRequest());
-        Assert.NotNull(_machine.TakeFrame(_now, out _));
-        var sentAt = _now;
-        while (_leftMembers.Count == 0)
+        Assert.NotNull(Machine.TakeFrame(Now));
+        var sentAt = Now;
+        while (LeftMembers.Count == 0)
         {
             Tick();
         }
 
-        Assert.InRange((_now - sentAt).TotalMilliseconds, 2000, 2020);
-        Assert.InRange((_inquiryTimes[0] - sentAt).TotalMilliseconds, 250, 270);
-        Assert.InRange(_inquiryTimes.Count, 10, 20);
+        Assert.InRange((Now - sentAt).TotalMilliseconds, 2000, 2020);
+        Assert.InRange((InquiryTimes[0] - sentAt).TotalMilliseconds, 250, 270);
+        Assert.InRange(InquiryTimes.Count, 10, 20);
     }
 
     [Fact]
@@ -182,16 +217,16 @@ public sealed class WriteMachineTests
         Run(new NextRequest(), "ok");
         var data = ByteString.CopyFrom(new byte[512 * 1024]);
         Submit(new PublishRequest { Messages = { new Protocol.V1.NewMessage { Data = data } } });
-        Assert.NotNull(_machine.TakeFrame(_now, out _));
-        var sentAt = _now;
-        while (_leftMembers.Count == 0)
+        Assert.NotNull(Machine.TakeFrame(Now));
+        var sentAt = Now;
+        while (LeftMembers.Count == 0)
         {
             Tick();
         }
 
-        Assert.InRange((_now - sentAt).TotalMilliseconds, 6000, 6020);
+        Assert.InRange((Now - sentAt).TotalMilliseconds, 6000, 6020);
         Submit(new UpdateNodeRequest { Data = data });
-        Assert.Equal(TimeSpan.FromSeconds(6), _machine.TakeCall("a", _now)!.Timeout);
+        Assert.Equal(TimeSpan.FromSeconds(6), Machine.TakeCall("a", Now)!.Timeout);
     }
 
     [Fact]
@@ -199,9 +234,9 @@ public sealed class WriteMachineTests
     {
         Run(new NextRequest(), "ok");
         var calls = Enumerable.Range(0, 30).Select(_ => Submit(new CreateSequenceRequest())).ToList();
-        while (_machine.TakeCall("a", _now) is { } call)
+        while (Machine.TakeCall("a", Now) is { } call)
         {
-            _now += TimeSpan.FromSeconds(1);
+            Now += TimeSpan.FromSeconds(1);
             Answer(call, "ok");
             Tick();
         }
@@ -216,14 +251,14 @@ public sealed class WriteMachineTests
         var (first, second) = (Submit(new CreateSequenceRequest()), Submit(new DeleteSequenceRequest()));
         Submit(new NextRequest());
 
-        var call = _machine.TakeCall("a", _now)!;
-        Assert.Same(first, call.Request);
-        Assert.Null(_machine.TakeCall("a", _now));
-        var frame = _machine.TakeFrame(_now, out _)!;
+        var call = Machine.TakeCall("a", Now)!;
+        Assert.Same(first.Batch, call.Batch);
+        Assert.Null(Machine.TakeCall("a", Now));
+        var frame = Machine.TakeFrame(Now)!.Message;
         Assert.Equal((2UL, 3UL), (frame.LowestPending, Assert.Single(frame.Items).RequestNumber));
 
-        _machine.OnCallSucceeded(call, new Sequence(), _now);
-        Assert.Same(second, _machine.TakeCall("a", _now)!.Request);
+        Machine.OnCallSucceeded(call, new Sequence(), Now);
+        Assert.Same(second.Batch, Machine.TakeCall("a", Now)!.Batch);
     }
 
     [Fact]
@@ -231,8 +266,8 @@ public sealed class WriteMachineTests
     {
         Run(new NextRequest(), "ok");
         var write = Submit(new DeleteSequenceRequest());
-        var call = _machine.TakeCall("a", _now)!;
-        Assert.IsType<OperationCanceledException>(_machine.Cancel(write, _now));
+        var call = Machine.TakeCall("a", Now)!;
+        Assert.IsType<OperationCanceledException>(Cancel(write));
 
         Answer(call, "unavailable");
         Tick();
@@ -240,133 +275,13 @@ public sealed class WriteMachineTests
         Assert.Equal("unavailable", write.Result);
     }
 
-    private static WriteMachine<string> CreateMachine(bool useSessions = true)
+    private void CompleteWritesWithoutDelay(int count)
     {
-        var nonce = 0UL;
-        var retryPolicy = new RetryPolicy(new Random(TestSeed.Get()));
-        return new(
-            new WriteSettings(StallTimeout, retryPolicy, () => ++nonce)
-            {
-                UseSessions = useSessions,
-                CanTokenChange = true,
-            }
-        );
-    }
-
-    private static Problem ToProblem(string wireCode)
-    {
-        Assert.True(ErrorTable.TryParse(wireCode, out var code));
-        return Problems.Create(code, "Injected.");
-    }
-
-    private static MemberCallException Broken(bool wasSent = true) =>
-        new(StatusCode.Unavailable, "Broken.") { WasRequestSent = wasSent };
-
-    private TestWrite Submit(IMessage payload)
-    {
-        var write = new TestWrite(payload);
-        Assert.Null(_machine.Submit(write, _now));
-        return write;
-    }
-
-    /// <summary>Drives one write to its end, and returns how it has ended.</summary>
-    private string Run(IMessage payload, string script)
-    {
-        var events = new Queue<string>(script.Split(' '));
-        var write = Submit(payload);
-        while (write.Result is null)
+        for (var i = 0; i < count; i++)
         {
-            if (_machine.TakeCall("a", _now) is { } call)
-            {
-                Answer(call, call.Request.Payload is CreateSessionRequest ? "ok" : NextEvent());
-            }
-
-            if (!_isStreamOpen && _machine.NeedsStream)
-            {
-                _isStreamOpen = true;
-                _machine.OnStreamOpened("a");
-            }
-
-            if (_machine.TakeFrame(_now, out _) is { } frame)
-            {
-                Answer(frame, NextEvent());
-            }
-
-            Tick();
-        }
-
-        return write.Result;
-
-        string NextEvent() => events.Count > 1 ? events.Dequeue() : events.Peek();
-    }
-
-    private void Answer(WriteCall<string> call, string scripted)
-    {
-        if (call.Session is { } session)
-        {
-            _identities.Add((session.SessionId, session.RequestNumber, session.Nonce));
-        }
-
-        if (scripted == "ok")
-        {
-            var id = call.Request.Payload is CreateSessionRequest ? ++_sessionCount : 0;
-            _machine.OnCallSucceeded(call, new CreateSessionResponse { Id = id }, _now);
-            return;
-        }
-
-        var failure = scripted is "lost" or "unsent"
-            ? Broken(wasSent: scripted == "lost")
-            : new MemberCallException(ToProblem(scripted).ToRpcException());
-        _machine.OnCallFailed(call, failure, _now);
-    }
-
-    private void Answer(ExecuteRequest frame, string scripted)
-    {
-        var item = Assert.Single(frame.Items);
-        _identities.Add((frame.SessionId, item.RequestNumber, item.Nonce));
-        if (scripted != "lost")
-        {
-            ResponseItem reply = scripted == "ok" ? new() { Next = new() } : new() { Problem = ToProblem(scripted) };
-            reply.RequestNumber = item.RequestNumber;
-            if (_machine.OnReplyFrame(new() { Items = { reply } }, hasClientMoved: false, _now))
-            {
-                return;
-            }
-        }
-
-        _isStreamOpen = false;
-        _machine.OnStreamClosed("a", scripted == "lost" ? Broken() : null);
-    }
-
-    private void Tick()
-    {
-        _now += ClientHarness.TickInterval;
-        _machine.Tick(_now, "None.");
-        var effects = _machine.TakeEffects(new());
-        effects.EndedWrites.ForEach(ended => ended.Request.Complete(ended.Failure));
-        _leftMembers.AddRange(effects.FailedConnections.Select(failed => failed.Connection));
-        _inquiryTimes.AddRange(effects.SilentConnections.Select(_ => _now));
-    }
-
-    private sealed class TestWrite : PendingRequest
-    {
-        public TestWrite(IMessage payload) => Initialize(payload, CallTimeout, CancellationToken.None);
-
-        public string? Result { get; private set; }
-
-        protected override void StoreResult(IMessage reply, int? index) { }
-
-        public override void Complete(Exception? failure)
-        {
-            Assert.Null(Result);
-            Result = failure switch
-            {
-                null => "ok",
-                OrdoRejectedException => "rejected",
-                OrdoUnavailableException => "unavailable",
-                OrdoOutcomeUnknownException => "unknown",
-                _ => throw failure,
-            };
+            var write = Submit(new NextRequest { Name = "other" });
+            Answer(TakeFrame(), "ok");
+            Assert.Equal("ok", write.Result);
         }
     }
 }

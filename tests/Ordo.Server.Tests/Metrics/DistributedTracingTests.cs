@@ -62,12 +62,7 @@ public sealed class DistributedTracingTests : IAsyncLifetime
     [InlineData(3)]
     public async Task Client_propagates_its_trace_context_to_the_member(int memberId)
     {
-        await using var client = new OrdoClient(
-            new OrdoClientOptions
-            {
-                Endpoints = [$"http://127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}"],
-            }
-        );
+        await using var client = CreateClient(memberId);
         _rootActivity.Start();
         await client.GetSequence("traced").NextAsync(cancellationToken: TestContext.Current.CancellationToken);
         _rootActivity.Stop();
@@ -79,6 +74,49 @@ public sealed class DistributedTracingTests : IAsyncLifetime
         );
         Assert.Equal((clientSpan.SpanId, memberId), (commandSpan.ParentSpanId, commandSpan.GetTagItem("ordo.member")));
         Assert.True(commandSpan.Duration.Ticks > 1);
+    }
+
+    [Fact]
+    public async Task Traced_calls_share_a_request_whose_span_links_to_each_of_them()
+    {
+        await using var client = CreateClient(memberId: 1);
+        var sequence = client.GetSequence("traced");
+        _rootActivity.Start();
+
+        // While the lock is held, the client cannot send, so the calls share a batch.
+        var calls = client.WriteInvoker.Locked(_ =>
+            Enumerable.Range(0, 5).Select(key => sequence.NextAsync($"{key}", CancellationToken.None).AsTask()).ToList()
+        );
+        var ids = await Task.WhenAll(calls);
+
+        Assert.Same(_rootActivity, Activity.Current);
+        var callSpans = FindSpans("ordo.next", ActivityKind.Client)
+            .OrderBy(span => span.GetTagItem("ordo.first"))
+            .ToList();
+        Assert.Equal(ids.Cast<object>(), callSpans.Select(span => span.GetTagItem("ordo.first")));
+        Assert.All(callSpans, span => Assert.Equal(_rootActivity.SpanId, span.ParentSpanId));
+        var batchSpan = Assert.Single(FindSpans("ordo.batch", ActivityKind.Client));
+        Assert.Equal(callSpans.Select(span => span.Context), batchSpan.Links.Select(link => link.Context));
+        Assert.Equal(batchSpan.SpanId, Assert.Single(FindSpans("ordo.next", ActivityKind.Server)).ParentSpanId);
+    }
+
+    [Fact]
+    public async Task Each_merged_message_carries_the_span_that_has_published_it()
+    {
+        await using var client = CreateClient(memberId: 1);
+        var topic = client.GetTopic("traced");
+        _rootActivity.Start();
+
+        await Task.WhenAll(client.WriteInvoker.Locked(_ => Enumerable.Range(0, 3).Select(Publish).ToList()));
+
+        var page = await topic.ReadAsync(new TopicCursor(1), cancellationToken: TestContext.Current.CancellationToken);
+        var published = page.Messages.Select(message => message.TraceContext.SpanId).ToList();
+        var spans = FindSpans("ordo.publish", ActivityKind.Producer);
+        Assert.Equal(published.ToHashSet(), [.. spans.Select(span => span.SpanId)]);
+        var batchSpan = Assert.Single(FindSpans("ordo.batch", ActivityKind.Client));
+        Assert.Equal(published, batchSpan.Links.Select(link => link.Context.SpanId));
+
+        Task<long> Publish(int index) => topic.PublishAsync(new NewMessage(new[] { (byte)index })).AsTask();
     }
 
     [Fact]
@@ -97,4 +135,10 @@ public sealed class DistributedTracingTests : IAsyncLifetime
             && span.ParentSpanId == _rootActivity.SpanId
         );
     }
+
+    private OrdoClient CreateClient(int memberId) =>
+        new(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}"] });
+
+    private IEnumerable<Activity> FindSpans(string name, ActivityKind kind) =>
+        _completedSpans.Where(span => span.OperationName == name && span.Kind == kind);
 }

@@ -49,7 +49,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private void OnWriteEnded(SimulatedWrite write, Exception? failure)
     {
         _hasFailedWrite |= failure is OrdoUnavailableException or OrdoOutcomeUnknownException;
-        if (failure is null && write.Payload is NextRequest { HasIdempotencyKey: true } keyed)
+        if (failure is null && write.Request is NextRequest { HasIdempotencyKey: true } keyed)
         {
             _completedKeyedRequests.Add(keyed);
         }

@@ -11,7 +11,7 @@ namespace Ordo.Simulation;
 /// The cluster executes each number of a session only once, but the client can give a write several numbers in several
 /// sessions. This class therefore remembers all attempts, and counts how many have taken effect.
 /// </remarks>
-internal sealed class SimulatedWrite : PendingRequest
+internal sealed class SimulatedWrite : WaitingCaller
 {
     private readonly SimulationWorld _world;
     private readonly Action<SimulatedWrite, Exception?> _onEnded;
@@ -29,29 +29,30 @@ internal sealed class SimulatedWrite : PendingRequest
         TimeSpan timeout,
         Action<SimulatedWrite, Exception?> onEnded
     )
+        : base(payload, timeout, CancellationToken.None)
     {
         (_world, Command, _onEnded) = (world, command, onEnded);
         _acknowledgedPositionAtStart = world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
-        Initialize(payload, timeout, CancellationToken.None);
     }
 
     public Command? Command { get; }
 
     /// <summary>The lowest pending number is left out, because it differs between copies of the same attempt.</summary>
-    public void RecordAttempt(SessionRequestId id) =>
-        _attempts.Add((id with { LowestPendingRequestNumber = 0 }, IndexInGroup ?? 0));
+    public void RecordAttempt(SessionRequestId id, int indexInGroup) =>
+        _attempts.Add((id with { LowestPendingRequestNumber = 0 }, indexInGroup));
 
-    protected override void StoreResult(IMessage reply, int? index) =>
-        _received = Payload switch
+    public override void Accept(ReplyShare share) =>
+        _received = Request switch
         {
-            NextRequest => RequestMerger.ReadIds(reply, index).First,
-            PublishRequest => RequestMerger.ReadOffsets(reply, index).First,
+            NextRequest => share.FirstId,
+            PublishRequest => share.FirstOffset,
             _ => null,
         };
 
-    public override void Complete(Exception? failure)
+    public override void Resume()
     {
-        _world.Trace.WriteLine($"request {RequestNumber} ended: {failure?.GetType().Name} {_received}");
+        var failure = Failure;
+        _world.Trace.WriteLine($"write ended: {failure?.GetType().Name} {_received}");
         if (failure is null)
         {
             CheckResult();
@@ -81,7 +82,7 @@ internal sealed class SimulatedWrite : PendingRequest
 
         var expected = execution.Result.Payload switch
         {
-            _ when Payload is NextRequest { HasIdempotencyKey: true, HasDate: false } keyed => _world
+            _ when Request is NextRequest { HasIdempotencyKey: true, HasDate: false } keyed => _world
                 .Checkers.ExactlyOnceChecker.GetExecution(keyed.Name, keyed.IdempotencyKey)
                 .Result.Ids.FirstId,
             IssuedIds ids => ids.FirstId + (index * ids.Step),
@@ -96,7 +97,7 @@ internal sealed class SimulatedWrite : PendingRequest
         _world.Checkers.LinearizabilityChecker.OnCommandCompleted(
             _acknowledgedPositionAtStart,
             execution.Position,
-            $"request {RequestNumber} of a session"
+            "a write in a session"
         );
     }
 

@@ -28,6 +28,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         )
     );
 
+    private readonly Batcher _batcher = new(useSessions: true);
     private readonly Instant _startedAt = world.EventQueue.Now;
     private readonly List<SimulatedWrite> _writes = [];
     private readonly List<WriteCall<Connection>> _calls = [];
@@ -45,7 +46,11 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     public void Submit(SimulatedWrite write)
     {
         _writes.Add(write);
-        _machine.Submit(write, Now);
+        if (_batcher.Add(write, Now) is { } batch)
+        {
+            _machine.Submit(batch, Now);
+        }
+
         world.EventQueue.ScheduleAfter(TimeSpan.Zero, Run);
     }
 
@@ -72,10 +77,10 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
             new CommandAttempt(world, _connection.Host, command, null, (_, _, _) => { }).Start(MemberTimeout);
         }
 
-        foreach (var (write, failure) in effects.EndedWrites)
+        foreach (var write in effects.EndedCallers)
         {
             _writes.Remove((SimulatedWrite)write);
-            write.Complete(failure);
+            write.Resume();
         }
 
         Send();
@@ -125,7 +130,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
             _machine.OnStreamOpened(_connection);
         }
 
-        while (_machine.TakeFrame(Now, out _) is { } frame)
+        while (_machine.TakeFrame(Now)?.Message is { } frame)
         {
             foreach (var item in frame.Items)
             {
@@ -158,7 +163,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     private void SendCall(WriteCall<Connection> call)
     {
         _calls.Add(call);
-        var command = (call.Request as SimulatedWrite)?.Command ?? new CreateSessionCommand();
+        var command = _writes.Find(write => write.Batch == call.Batch)?.Command ?? new CreateSessionCommand();
         SessionRequestId? id = call.Session is { } session
             ? new(session.SessionId, session.RequestNumber, session.LowestPending, session.Nonce)
             : null;
@@ -199,9 +204,9 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     {
         var connection = _connection!;
         var senders = _writes.FindAll(write =>
-            write.Outcome.IsAwaitingReply && write.Group.LastNumber == id?.RequestNumber
+            write.Batch is { Outcome.IsAwaitingReply: true } batch && batch.RequestNumber == id?.RequestNumber
         );
-        senders.ForEach(write => write.RecordAttempt(id!.Value));
+        senders.ForEach(write => write.RecordAttempt(id!.Value, write.Batch!.IndexOf(write)));
         new CommandAttempt(world, connection.Host, command, id, OnCompleted).Start(MemberTimeout);
 
         void OnCompleted(CommandAttempt attempt, AttemptOutcome outcome, CommandResult result)
@@ -218,7 +223,11 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
             }
             else
             {
-                if (outcome == AttemptOutcome.Completed && id is not null && senders.Exists(write => write.IsPending))
+                if (
+                    outcome == AttemptOutcome.Completed
+                    && id is not null
+                    && senders.Exists(write => write.Batch is not null)
+                )
                 {
                     CheckResponse(id.Value, result);
                 }
