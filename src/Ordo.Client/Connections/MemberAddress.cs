@@ -7,6 +7,9 @@ namespace Ordo.Client.Connections;
 /// </summary>
 internal static class MemberAddress
 {
+    /// <summary>Returns the scheme, host and port, for logs and errors.</summary>
+    public static string Format(Uri address) => address.GetLeftPart(UriPartial.Authority);
+
     /// <summary>The addresses of the members that <c>ordo up</c> starts by default.</summary>
     public static readonly string[] DefaultEndpoints = ["127.0.0.1:7410", "127.0.0.1:7420", "127.0.0.1:7430"];
 

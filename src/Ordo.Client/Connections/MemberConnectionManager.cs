@@ -1,7 +1,3 @@
-using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
-using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Ordo.Protocol.V1;
 
@@ -9,7 +5,7 @@ namespace Ordo.Client.Connections;
 
 /// <summary>Keeps the one connection that all calls of a client share, and replaces it when it fails.</summary>
 /// <remarks>It connects only on demand, so an idle client does not poll a cluster that is down.</remarks>
-internal sealed partial class MemberConnectionManager : IAsyncDisposable
+internal sealed class MemberConnectionManager : IAsyncDisposable
 {
     // How long a fail-fast call, such as a health check, may wait for the next connection attempt. This is longer than
     // the delay before the first reconnection, so a single lost connection does not fail the call.
@@ -17,16 +13,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private readonly ClientSettings _settings;
     private readonly IClientTransport _transport;
-    private readonly ILogger _logger;
-    private readonly MemberSelector _memberSelector;
-    private readonly HostConnector _hostConnector;
-    private readonly HashSet<Uri> _configuredEndpoints;
-    private readonly Lock _lock = new();
     private readonly CancellationToken _clientClosingToken;
-    private readonly ConcurrentDictionary<Uri, MemberCallException> _connectFailures = [];
-    private volatile MemberConnection? _currentConnection;
+    private readonly ClusterBinding _cluster;
+    private readonly KnownMembers _members;
+    private readonly OpenConnections _connections;
+    private readonly MemberConnector _connector;
+    private readonly MemberStatusReader _statusReader;
+    private readonly LeaderFollower _leaderFollower;
+    private readonly SilentMemberInquirer _inquirer;
+    private readonly Lock _lock = new();
     private Task<MemberConnection?>? _connectTask;
-    private volatile string? _clusterId;
 
     public MemberConnectionManager(
         ClientSettings settings,
@@ -38,66 +34,51 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         _clientClosingToken = closingToken;
         _settings = settings;
         _transport = transport;
-        _logger = logger;
-        _clusterId = settings.ClusterId?.ToString();
-        _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
-        _hostConnector = new HostConnector(settings.Clock) { AttemptDelay = settings.ConnectionAttemptDelay };
-        _configuredEndpoints = [.. settings.Endpoints];
-        foreach (var address in settings.Endpoints)
-        {
-            _memberSelector.AddMember(address);
-        }
+        _cluster = new ClusterBinding(settings);
+        _members = new KnownMembers(settings, logger);
+        _connections = new OpenConnections(_members, logger, closingToken);
+        var dialer = new MemberDialer(settings, transport, _cluster, CreateStallDetector);
+        _connector = new MemberConnector(settings, transport, dialer, _members, _cluster, logger, closingToken);
+        _statusReader = new MemberStatusReader(settings, dialer, _connections, _cluster, closingToken);
+
+        // The client moves only to its configured endpoints, and therefore never bypasses a proxy.
+        var canMove = transport.SupportsFailover && _members.ConfiguredEndpoints.Count > 1;
+        var targets = canMove ? _members.ConfiguredEndpoints : [];
+        _leaderFollower = new LeaderFollower(settings, targets, _connections, _statusReader, logger);
+        _inquirer = new SilentMemberInquirer(targets, _connections, _statusReader, logger);
     }
 
-    /// <summary>
-    /// The ID that every request carries. Unless it is configured, it is null until the first member has answered.
-    /// </summary>
-    public string? ClusterId => _clusterId;
+    /// <inheritdoc cref="ClusterBinding.Id"/>
+    public string? ClusterId => _cluster.Id;
 
     /// <summary>Why the last connection failed. This text is included in timeout errors.</summary>
-    public string LastFailureMessage
-    {
-        get =>
-            field
-            ?? (
-                _currentConnection is null
-                    ? "The first attempt to connect has not completed."
-                    : "The member has not answered earlier requests yet."
-            );
-        private set;
-    }
+    public string LastFailureMessage =>
+        _members.LastFailureMessage
+        ?? (
+            CurrentConnection is null
+                ? "The first attempt to connect has not completed."
+                : "The member has not answered earlier requests yet."
+        );
 
-    /// <summary>The members whose latest connection attempt failed, and why.</summary>
-    public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures => _connectFailures.ToArray().ToDictionary();
+    /// <inheritdoc cref="KnownMembers.ConnectFailures"/>
+    public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures => _members.ConnectFailures;
 
     /// <inheritdoc cref="IClientTransport.SupportsFailover"/>
     public bool SupportsFailover => _transport.SupportsFailover;
 
-    public MemberConnection? CurrentConnection => _currentConnection;
+    public MemberConnection? CurrentConnection => _connections.Current;
 
-    /// <summary>
-    /// The cluster status from the latest connection attempt, or null if that member belongs to a cluster. The client
-    /// does not stay connected to a member without a cluster. It returns this saved reply when the application asks for
-    /// the status.
-    /// </summary>
-    public Cluster? UninitializedCluster { get; private set; }
+    /// <inheritdoc cref="ClusterBinding.UninitializedCluster"/>
+    public Cluster? UninitializedCluster => _cluster.UninitializedCluster;
 
-    /// <summary>
-    /// The error that every call gets if the endpoints belong to several clusters or to the wrong cluster. Null if the
-    /// client has found no such mismatch.
-    /// </summary>
-    public OrdoRejectedException? ClusterMismatchError { get; private set; }
-
-    /// <summary>
-    /// The error for calls while TLS or authentication keeps failing at every member. Otherwise, null.
-    /// </summary>
-    public OrdoException? CertificateTrustError { get; private set; }
+    /// <inheritdoc cref="KnownMembers.CertificateTrustError"/>
+    public OrdoException? CertificateTrustError => _members.CertificateTrustError;
 
     /// <summary>
     /// The error that permanently keeps this client from using any member, or null if a retry can still succeed.
     /// </summary>
     public OrdoException? PermanentError =>
-        _transport.ShutdownReason is { } reason ? new OrdoUnavailableException(reason) : ClusterMismatchError;
+        _transport.ShutdownReason is { } reason ? new OrdoUnavailableException(reason) : _cluster.MismatchError;
 
     /// <summary>The error for new calls while a test has switched the member off. Otherwise, null.</summary>
     public OrdoUnavailableException? SwitchedOffError =>
@@ -107,20 +88,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// Whether the client is connected, or may soon try to connect. It is false while every known member belongs to
     /// another cluster or has a long backoff.
     /// </summary>
-    public bool IsConnectedOrCanTrySoon
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _currentConnection is not null
-                    || (
-                        _memberSelector.SelectNext(_settings.ElapsedSinceCreation) is { } next
-                        && next.Delay < MaxConnectDelayBeforeFailFast
-                    );
-            }
-        }
-    }
+    public bool IsConnectedOrCanTrySoon =>
+        CurrentConnection is not null || _members.SelectNext()?.Delay < MaxConnectDelayBeforeFailFast;
 
     /// <summary>Returns the connection, or makes one attempt to connect after the required backoff.</summary>
     /// <returns>Null if the attempt failed, the client is closing, or there is a permanent error.</returns>
@@ -133,7 +102,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         lock (_lock)
         {
-            if (_currentConnection is { } connection)
+            if (CurrentConnection is { } connection)
             {
                 return new ValueTask<MemberConnection?>(connection);
             }
@@ -145,7 +114,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
             if (_connectTask is null or { IsCompleted: true })
             {
-                _connectTask = DetachedExecutionContext.RunAsync(ConnectToNextMemberAsync);
+                _connectTask = DetachedExecutionContext.RunAsync(ConnectAsync);
             }
 
             return new ValueTask<MemberConnection?>(_connectTask);
@@ -162,30 +131,34 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         CurrentConnection?.Channel.TryCallAsync(method, request, timeout, cancellationToken)
         ?? Task.FromResult<TReply?>(default);
 
-    /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
-    public void Disconnect(MemberConnection connection, string reason)
+    /// <inheritdoc cref="OpenConnections.Disconnect"/>
+    public void Disconnect(MemberConnection connection, string reason) => _connections.Disconnect(connection, reason);
+
+    /// <inheritdoc cref="SilentMemberInquirer.AskAbout"/>
+    public void AskAboutSilentMember(MemberConnection silent) => _inquirer.AskAbout(silent);
+
+    /// <inheritdoc cref="KnownMembers.GetAddresses"/>
+    public List<Uri> GetKnownAddresses() => _members.GetAddresses();
+
+    /// <inheritdoc cref="KnownMembers.Learn"/>
+    public void LearnMembers(Uri source, Cluster description) => _members.Learn(source, description);
+
+    /// <summary>
+    /// Records that a member has completed one or more writes, which resets its backoff. Starts to look for the leader
+    /// if that is due.
+    /// </summary>
+    public void ReportWriteSuccess(MemberConnection connection)
     {
         lock (_lock)
         {
-            if (_currentConnection == connection)
+            if (!connection.HasWritten)
             {
-                _currentConnection = null;
+                connection.HasWritten = true;
+                _members.RecordSuccess(connection.Address);
             }
-            else if (_otherConnections.GetValueOrDefault(connection.Address) == connection)
-            {
-                _otherConnections.Remove(connection.Address);
-            }
-            else
-            {
-                return;
-            }
-
-            _memberSelector.RecordDisconnect(connection.Address, _settings.ElapsedSinceCreation);
-            LastFailureMessage = $"{FormatAddress(connection.Address)}: {reason}";
         }
 
-        LogConnectionLost(FormatAddress(connection.Address), reason);
-        connection.Channel.Abort(reason);
+        _leaderFollower.OnWritesCompleted();
     }
 
     /// <summary>Records that a member has served a read, which resets its backoff.</summary>
@@ -194,7 +167,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         lock (_lock)
         {
             connection.ReadFailures = default;
-            _memberSelector.RecordSuccess(connection.Address);
+            _members.RecordSuccess(connection.Address);
         }
     }
 
@@ -227,346 +200,34 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
 
         await connectTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        List<MemberConnection?> connections;
-        Task[] inquiries;
-        lock (_lock)
-        {
-            connections = [_currentConnection, .. _otherConnections.Values];
-            inquiries = [_leaderCheck, .. _inquiries.Values];
-            _otherConnections.Clear();
-            _currentConnection = null;
-        }
-
-        connections.ForEach(connection => connection?.Channel.Dispose());
-        await Task.WhenAll(inquiries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _connections.CloseAll();
+        await Task.WhenAll(_leaderFollower.WhenIdleAsync(), _inquirer.WhenIdleAsync())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<MemberConnection?> ConnectToNextMemberAsync()
+    private async Task<MemberConnection?> ConnectAsync()
     {
-        (Uri Address, TimeSpan Delay)? choice;
-        lock (_lock)
-        {
-            choice = _memberSelector.SelectNext(_settings.ElapsedSinceCreation);
-        }
-
-        if (choice is not { } next)
+        if (await _connector.TryConnectAsync().ConfigureAwait(false) is not { } connection)
         {
             return null;
         }
 
-        try
-        {
-            await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
-            var connection = _transport.SupportsFailover
-                ? await ConnectToFirstResponsiveMemberAsync(next.Address).ConfigureAwait(false)
-                : ConnectToOnlyMember(next.Address);
-            lock (_lock)
-            {
-                _currentConnection = connection;
-            }
-
-            if (connection is not null)
-            {
-                CloseOtherConnection(connection.Address);
-            }
-
-            return connection;
-        }
-        catch (OperationCanceledException) when (_clientClosingToken.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>
-    /// Connects without a cluster ID, because this transport always reaches the same member.
-    /// </summary>
-    private MemberConnection? ConnectToOnlyMember(Uri address)
-    {
-        try
-        {
-            return new MemberConnection(address, new MemberChannel(_transport.Connect(address), _settings.Clock));
-        }
-        catch (MemberCallException failure)
-        {
-            RecordConnectFailure(address, failure.Message);
-            return null;
-        }
-    }
-
-    /// <summary>Connects to a member. Only while an attempt is pending does it try the others as well.</summary>
-    private async Task<MemberConnection?> ConnectToFirstResponsiveMemberAsync(Uri first)
-    {
-        List<Uri> members;
+        // Without the lock, a caller could see no connection, then see this task completed, and connect a second time.
         lock (_lock)
         {
-            members = [first, .. _memberSelector.GetAvailable(_settings.ElapsedSinceCreation).Except([first])];
+            _connections.Current = connection;
         }
 
-        var race = new ConnectionRace<Uri, OpenedConnection>(
-            members,
-            (address, token) => OpenAsync(address, _settings.ConnectTimeout, token),
-            _settings.ConnectionAttemptDelay,
-            _settings.Clock,
-            _clientClosingToken
-        );
-        await using var raceScope = race.ConfigureAwait(false);
-        MemberConnection? connection;
-        do
-        {
-            var (address, attempt) = await race.WaitForNextAsync().ConfigureAwait(false);
-            connection = await CompleteAttemptAsync(address, attempt).ConfigureAwait(false);
-        } while (connection is null && race.HasPendingAttempts && ClusterMismatchError is null);
-
+        _connections.CloseOther(connection.Address);
         return connection;
     }
 
-    /// <summary>
-    /// Connects to the first IP address of a member that returns the cluster status. A TCP handshake is not enough,
-    /// because the kernel completes it for a frozen process too.
-    /// </summary>
-    /// <param name="timeout">The time limit for resolving the name, and for each IP address.</param>
-    /// <exception cref="MemberCallException">No address returned the status.</exception>
-    private async Task<OpenedConnection> OpenAsync(Uri address, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var host = new DnsEndPoint(address.IdnHost, address.Port);
-            var addresses = await _settings
-                .ResolveHost(host.Host, cancellationToken)
-                .WaitAsync(timeout, _settings.Clock, cancellationToken)
-                .ConfigureAwait(false);
-            return await _hostConnector
-                .ConnectAsync(host, addresses, OpenAtAsync, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is SocketException or TimeoutException)
-        {
-            var reason = failure is TimeoutException ? "The lookup of the host name timed out." : failure.Message;
-            throw new MemberCallException(StatusCode.Unavailable, reason, failure) { WasRequestSent = false };
-        }
-
-        async Task<OpenedConnection> OpenAtAsync(IPEndPoint endPoint, CancellationToken attemptToken)
-        {
-            var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock, AddClusterId);
-            try
-            {
-                var status = await channel
-                    .CallUnaryAsync(ReadInvoker.GetClusterRpc, new(), timeout, attemptToken)
-                    .ConfigureAwait(false);
-                var connection = new MemberConnection(address, channel)
-                {
-                    EndPoint = endPoint,
-                    MemberId = status.Responder,
-                };
-                channel.StallDetector = new StallDetector(
-                    _settings,
-                    () => channel.ReadCount,
-                    () => TryGetClusterAsync(connection, Timeout.InfiniteTimeSpan),
-                    () => AskAboutSilentMember(connection),
-                    reason => Disconnect(connection, reason)
-                );
-                return new OpenedConnection(connection, status);
-            }
-            catch
-            {
-                channel.Dispose();
-                throw;
-            }
-        }
-    }
-
-    /// <summary>Returns the connection of an attempt if its member is usable, and otherwise closes it.</summary>
-    private async Task<MemberConnection?> CompleteAttemptAsync(Uri address, Task<OpenedConnection> attempt)
-    {
-        UninitializedCluster = null;
-        OpenedConnection opened;
-        try
-        {
-            opened = await attempt.ConfigureAwait(false);
-        }
-        catch (MemberCallException failure) when (failure.IsClusterMismatch)
-        {
-            ExcludeMember(address, failure.Message);
-            return null;
-        }
-        catch (MemberCallException failure)
-        {
-            _connectFailures[address] = failure;
-            RecordConnectFailure(address, failure.Message, failure);
-            return null;
-        }
-
-        _connectFailures.TryRemove(address, out _);
-        if (await AcceptClusterAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
-        {
-            opened.Dispose();
-            RecordConnectFailure(address, reason);
-            return null;
-        }
-
-        LearnMembers(address, opened.Status);
-        OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(address));
-        LogConnected((int)opened.Status.Responder, FormatAddress(address));
-        return opened.Connection;
-    }
-
-    /// <summary>Adopts the ID of the first cluster that answers. Returns why the member is unusable, or null.</summary>
-    private async Task<string?> AcceptClusterAsync(Uri address, Cluster description)
-    {
-        if (!Guid.TryParse(description.Id, out var clusterId))
-        {
-            UninitializedCluster = description;
-            return description.Backend?.Detail is { Length: > 0 } advice ? advice : "The member belongs to no cluster.";
-        }
-
-        if (_clusterId is not null)
-        {
-            return _clusterId == description.Id
-                ? null
-                : $"The member is in another cluster, and a proxy drops the header {MemberChannel.ClusterIdHeader}.";
-        }
-
-        // The members that this cluster lists are asked too. After a restore, the old cluster still lists the address
-        // of the restored member.
-        _clusterId = clusterId.ToString();
-        var others = _configuredEndpoints.Where(endpoint => endpoint != address).ToList();
-        var isInOtherCluster = await Task.WhenAll(others.Select(IsInOtherClusterAsync)).ConfigureAwait(false);
-        if (others.Where((_, index) => isInOtherCluster[index]).FirstOrDefault() is { } other)
-        {
-            ClusterMismatchError = new OrdoRejectedException(
-                OrdoErrorCode.ClusterMismatch,
-                $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster {clusterId}, but "
-                    + $"{FormatAddress(other)} is not. List the members of only one cluster. After a restore, "
-                    + "disable the machines of the old cluster."
-            );
-        }
-
-        return ClusterMismatchError?.Message;
-    }
-
-    /// <summary>Returns false if the endpoint does not answer quickly.</summary>
-    private async Task<bool> IsInOtherClusterAsync(Uri address)
-    {
-        using var timeout = new CancellationTokenSource(_settings.ClusterIdCheckTimeout, _settings.Clock);
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _clientClosingToken);
-        try
-        {
-            using var opened = await OpenAsync(address, Timeout.InfiniteTimeSpan, abort.Token).ConfigureAwait(false);
-            return false;
-        }
-        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
-        {
-            return failure is MemberCallException { IsClusterMismatch: true };
-        }
-    }
-
-    /// <summary>Stops using an address that belongs to another cluster.</summary>
-    private void ExcludeMember(Uri address, string detail)
-    {
-        var reason = $"{FormatAddress(address)}: {detail}";
-        lock (_lock)
-        {
-            LastFailureMessage = reason;
-            _memberSelector.ExcludeMember(address);
-            if (_memberSelector.AreAllMembersExcluded)
-            {
-                ClusterMismatchError = new OrdoRejectedException(OrdoErrorCode.ClusterMismatch, reason);
-            }
-        }
-
-        LogClusterMismatch(reason);
-    }
-
-    private Metadata AddClusterId(Metadata headers)
-    {
-        if (_clusterId is { } clusterId)
-        {
-            headers.Add(MemberChannel.ClusterIdHeader, clusterId);
-        }
-
-        return headers;
-    }
-
-    /// <summary>Returns the configured and the discovered addresses.</summary>
-    public List<Uri> GetKnownAddresses()
-    {
-        lock (_lock)
-        {
-            return [.. _memberSelector.Addresses];
-        }
-    }
-
-    public void LearnMembers(Uri source, Cluster description)
-    {
-        lock (_lock)
-        {
-            foreach (var member in description.Members.Where(member => !member.Learner))
-            {
-                if (
-                    MemberAddress.TryParse(member.Address, source, out var address)
-                    && EndpointPolicy.Allows(address, _settings.Token is not null, _settings.AllowInsecureToken)
-                )
-                {
-                    _memberSelector.AddMember(address);
-                }
-            }
-        }
-    }
-
-    private void RecordConnectFailure(Uri address, string reason, MemberCallException? failure = null)
-    {
-        var isUntrusted = failure is { IsTlsFailure: true } or { IsAuthenticationFailure: true };
-        lock (_lock)
-        {
-            _memberSelector.RecordFailure(address, _settings.ElapsedSinceCreation, isUntrusted);
-            LastFailureMessage = $"{FormatAddress(address)}: {reason}";
-            CertificateTrustError = _memberSelector.AreAllMembersUntrusted ? CreateTrustError(address, failure) : null;
-        }
-
-        LogUnreachable(FormatAddress(address), reason);
-    }
-
-    private OrdoException CreateTrustError(Uri address, MemberCallException? failure)
-    {
-        if (failure is { IsAuthenticationFailure: true })
-        {
-            return new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage);
-        }
-
-        return new OrdoUnavailableException(
-            address.Scheme == Uri.UriSchemeHttps
-                ? $"TLS failed with every member. {MemberCallException.TlsAdvice} Last error: {LastFailureMessage}"
-                : LastFailureMessage
+    private StallDetector CreateStallDetector(MemberConnection connection) =>
+        new(
+            _settings,
+            () => connection.Channel.ReadCount,
+            () => _statusReader.TryGetClusterAsync(connection, Timeout.InfiniteTimeSpan),
+            () => AskAboutSilentMember(connection),
+            reason => Disconnect(connection, reason)
         );
-    }
-
-    private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
-
-    [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Connected to member {Member} at {Address}.")]
-    private partial void LogConnected(int member, string address);
-
-    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Disconnected from {Address}: {Reason}")]
-    private partial void LogConnectionLost(string address, string reason);
-
-    [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "Cannot use {Address}: {Reason}")]
-    private partial void LogUnreachable(string address, string reason);
-
-    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "Ignoring a member of another cluster. {Reason}")]
-    private partial void LogClusterMismatch(string reason);
-
-    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
-    private partial void LogMovedToLeader(string address);
-
-    [LoggerMessage(
-        EventId = 7,
-        Level = LogLevel.Warning,
-        Message = "Moved to {Address}, because member {Member} is silent and the cluster has gone on without it."
-    )]
-    private partial void LogLeftSilentMember(string address, uint member);
-
-    private sealed record OpenedConnection(MemberConnection Connection, Cluster Status) : IDisposable
-    {
-        public void Dispose() => Connection.Channel.Dispose();
-    }
 }

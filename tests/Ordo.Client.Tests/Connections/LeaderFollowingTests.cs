@@ -84,7 +84,7 @@ public sealed class LeaderFollowingTests
         await using var harness = await ClientHarness.StartAsync(members: 2, options => options.Endpoints.RemoveAt(0));
         var frames = harness.FakeMembers[1].RequestCountsPerReceivedFrame;
 
-        await WriteUntilAsync(harness, () => frames.Count > 5 * MemberConnectionManager.FramesPerLeaderCheck);
+        await WriteUntilAsync(harness, () => frames.Count > 5 * LeaderFollower.FramesPerLeaderCheck);
         Assert.Equal(0, harness.FakeMembers[0].TotalAcceptedConnectionCount);
     }
 
