@@ -41,6 +41,9 @@ internal sealed class NetworkConnection : ITransportConnection
             AllowAutoRedirect = false,
             ConnectCallback = ConnectSocketOnceAsync,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
+
+            // With a propagator, the handler would start a trace for every probe and poll.
+            ActivityHeadersPropagator = null,
         };
         handler.SslOptions.CertificateChainPolicy = settings.TrustPolicy?.Clone();
         if (settings.ClientCertificate is { } certificate)
@@ -51,7 +54,11 @@ internal sealed class NetworkConnection : ITransportConnection
         HttpMessageHandler sender = settings.Token is { } token ? new BearerTokenHandler(token, handler) : handler;
         _channel = GrpcChannel.ForAddress(
             address,
-            new GrpcChannelOptions { HttpHandler = new SendTrackingHandler(sender), DisposeHttpClient = true }
+            new GrpcChannelOptions
+            {
+                HttpHandler = new TracePropagationHandler(new SendTrackingHandler(sender)),
+                DisposeHttpClient = true,
+            }
         );
         Invoker = _channel.CreateCallInvoker();
     }

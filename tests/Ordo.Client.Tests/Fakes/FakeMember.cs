@@ -83,6 +83,9 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Called for each stream request after it has been handled and before the reply is sent.</summary>
     public Action<RequestItem> OnNextIdRequestReceived { get; set; } = _ => { };
 
+    /// <summary>The method name and the <c>traceparent</c> header of every call.</summary>
+    public ConcurrentQueue<(string Method, string? TraceParent)> ReceivedCalls { get; } = [];
+
     public List<int> RequestCountsPerReceivedFrame { get; } = [];
 
     /// <summary>The address of this member in replies to GetCluster, or null for its real address.</summary>
@@ -142,6 +145,13 @@ internal sealed class FakeMember : IAsyncDisposable
             .AddSingleton(new FakeSessionsService(this))
             .AddGrpc();
         var app = builder.Build();
+        app.Use(
+            (http, next) =>
+            {
+                ReceivedCalls.Enqueue((http.Request.Path.Value!.Split('/')[^1], http.Request.Headers.TraceParent));
+                return next(http);
+            }
+        );
         app.MapGrpcService<FakeClusterService>();
         app.MapGrpcService<FakeLeasesService>();
         app.MapGrpcService<FakeSequencesService>();

@@ -35,7 +35,8 @@ internal sealed class TraceExporter(OpenTelemetrySdk sdk, TimeProvider clock) : 
                             traces
                                 .AddSource(MemberMetrics.MeterName)
                                 .AddAspNetCoreInstrumentation(requests =>
-                                    requests.Filter = request => !IsMonitoringPath(request.Request.Path)
+                                    requests.Filter = http =>
+                                        !IsMonitoringPath(http.Request.Path) && !IsUntracedRpc(http.Request)
                                 )
                         )
                         .UseOtlpExporter();
@@ -47,6 +48,13 @@ internal sealed class TraceExporter(OpenTelemetrySdk sdk, TimeProvider clock) : 
     /// <summary>Identifies health checks and scrapes, whose traces would flood the collector.</summary>
     private static bool IsMonitoringPath(PathString path) =>
         path.StartsWithSegments("/health", StringComparison.Ordinal) || path == "/metrics";
+
+    /// <summary>
+    /// Identifies gRPC calls outside any trace. Most are the probes, polls and keep-alives of client libraries.
+    /// </summary>
+    private static bool IsUntracedRpc(HttpRequest request) =>
+        request.Headers.TraceParent.Count == 0
+        && request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
 
     public async ValueTask DisposeAsync() => await Task.WhenAny(Task.Run(sdk.Dispose), Task.Delay(FlushTimeout, clock));
 }
