@@ -13,7 +13,7 @@ public static class OrdoResourceBuilderExtensions
     /// </summary>
     /// <remarks>
     /// The resource fails to start if the <c>ordo</c> program is missing or a port is in use. Relative paths start at
-    /// the AppHost's project directory.
+    /// the AppHost's project directory. The members send their metrics and traces to the dashboard.
     /// </remarks>
     /// <param name="builder">The AppHost's builder.</param>
     /// <param name="name">
@@ -67,8 +67,21 @@ public static class OrdoResourceBuilderExtensions
                 }
             );
         AddMemberEndpoints(cluster, ports);
+        AddTelemetry(cluster);
         return cluster.WithUrlForEndpoint("member-1", url => url.DisplayText = "Console");
     }
+
+    private static void AddTelemetry(IResourceBuilder<OrdoResource> cluster) =>
+        cluster
+            .WithOtlpExporter()
+            .WithEnvironment(context =>
+            {
+                // Aspire would give all members one instance ID, which would mix up their metrics.
+                context.EnvironmentVariables.Remove("OTEL_RESOURCE_ATTRIBUTES");
+
+                // Aspire's sampler would also record the calls of requests that the application has filtered out.
+                context.EnvironmentVariables.Remove("OTEL_TRACES_SAMPLER");
+            });
 
     private static void AddMemberEndpoints(IResourceBuilder<OrdoResource> cluster, MemberPorts ports)
     {

@@ -1,4 +1,6 @@
 using Microsoft.EntityFrameworkCore;
+using OpenTelemetry;
+using OpenTelemetry.Trace;
 using Ordo.Client;
 using Shop;
 
@@ -13,6 +15,20 @@ else
 {
     builder.AddOrdoMember();
     builder.Services.AddHealthChecks().AddOrdoMember();
+}
+
+// Aspire sets this variable. "Ordo" is the name of the embedded member's meter and activity source.
+if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is { Length: > 0 })
+{
+    builder
+        .Services.AddOpenTelemetry()
+        .WithMetrics(metrics => metrics.AddMeter("Ordo.Client", "Ordo"))
+        .WithTracing(traces =>
+            traces
+                .AddSource("Ordo.Client", "Ordo")
+                .AddAspNetCoreInstrumentation(options => options.Filter = http => http.Request.Path != "/health")
+        )
+        .UseOtlpExporter();
 }
 
 builder.Services.AddOrdoNumbering<ShopContext>(numbering =>

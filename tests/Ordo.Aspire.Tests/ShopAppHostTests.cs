@@ -9,16 +9,20 @@ namespace Ordo.Aspire.Tests;
 /// <summary>Runs <c>samples/Shop.AppHost</c> with real processes.</summary>
 [Part(TestPart.ThirdParty)]
 [Kind(TestKind.Exclusive)]
-public sealed class ShopAppHostTests : IDisposable
+public sealed class ShopAppHostTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _data = new();
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(10));
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly int _basePort = TestPortAllocator.AllocateTcpRange(40);
     private readonly int _shopPort = TestPortAllocator.AllocateTcp();
+    private readonly TraceCollector _traces = new();
 
-    public void Dispose()
+    public async ValueTask InitializeAsync() => await _traces.StartAsync(_timeout.Token);
+
+    public async ValueTask DisposeAsync()
     {
+        await _traces.DisposeAsync();
         _http.Dispose();
         _timeout.Dispose();
         _data.Dispose();
@@ -32,6 +36,10 @@ public sealed class ShopAppHostTests : IDisposable
         {
             await WaitUntilHealthyAsync(app, "shop");
             number = await PlaceOrderAsync();
+            await Eventually.TrueAsync("the client and a member have exported spans", () =>
+                _traces.HasReceived("Ordo.Client") && _traces.HasReceived("ordo.member")
+            );
+            Assert.False(_traces.HasReceived("GetCluster"), "A probe or a health check was traced.");
 
             var urls = Enumerable.Range(1, 3).Select(id => $"http://localhost:{_basePort + (10 * id)}");
             Assert.Equal(string.Join(',', urls), await app.GetConnectionStringAsync("ordo", _timeout.Token));
@@ -75,6 +83,7 @@ public sealed class ShopAppHostTests : IDisposable
             $"--DataDirectory={_data.Path}",
             $"--BasePort={_basePort}",
             $"--ShopPort={_shopPort}",
+            $"--ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL={_traces.Url}",
             "--DcpPublisher:RandomizePorts=false",
         ];
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Shop_AppHost>(

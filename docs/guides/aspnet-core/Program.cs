@@ -1,4 +1,6 @@
 using Invoices;
+using OpenTelemetry;
+using OpenTelemetry.Trace;
 using Ordo.Client;
 
 var builder = WebApplication.CreateSlimBuilder(args);
@@ -12,6 +14,19 @@ builder.Services.AddOrdoTopic("payments", new TopicOptions { Retention = new() {
 
 builder.Services.AddSingleton<Revenue>();
 builder.Services.AddOrdoConsumer<PaymentHandler>("payments", "revenue");
+
+if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is { Length: > 0 })
+{
+    builder
+        .Services.AddOpenTelemetry()
+        .WithMetrics(metrics => metrics.AddMeter("Ordo.Client"))
+        .WithTracing(traces =>
+            traces
+                .AddSource("Ordo.Client")
+                .AddAspNetCoreInstrumentation(options => options.Filter = http => http.Request.Path != "/health")
+        )
+        .UseOtlpExporter();
+}
 
 var app = builder.Build();
 app.UseExceptionHandler();

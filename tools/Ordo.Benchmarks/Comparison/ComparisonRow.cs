@@ -62,7 +62,7 @@ internal sealed record ComparisonRow(string Workload, string System, double Rati
         Console.Out.WriteLine(
             "The values are medians of the rounds. The CPU times are those of all servers and of the clients, per "
                 + "request. A ratio above 1 means that the first system has a higher rate, or a lower p99 in 'latency'. "
-                + "In 'traced' and 'sequences', the ratio divides the rate of a pair's first row by that of its second."
+                + "In 'traced' and 'sequences', it divides the rate of a pair's first row by that of its second."
         );
     }
 }
