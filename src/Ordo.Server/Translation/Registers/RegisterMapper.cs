@@ -51,14 +51,14 @@ internal static class RegisterMapper
             OmittedPeriodCount = (uint)register.OmittedPeriodCount,
         }.WithoutEmptyFields();
 
-    public static RegisterEntry ToEntry(IssuedNumberDescription number) =>
-        new RegisterEntry
+    /// <remarks>A listing has millions of entries, for which <see cref="ReplyFields"/> is too slow.</remarks>
+    public static RegisterEntry ToEntry(IssuedNumberDescription number)
+    {
+        var entry = new RegisterEntry
         {
             Number = number.FormattedNumber,
             Period = number.PeriodName,
-            Series = number.Series,
             Id = number.Id,
-            Date = number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
             Kind = number.Kind switch
             {
                 RegisterEntryKind.Issued => EntryKind.Issued,
@@ -67,19 +67,36 @@ internal static class RegisterMapper
                 RegisterEntryKind.Void => EntryKind.Void,
                 _ => EntryKind.Unspecified,
             },
-            LastNumber = number.LastFormattedNumber ?? "",
-            LastId = number.LastFormattedNumber is null ? 0 : number.LastId,
             CreatedAt = ProtobufTime.ToTimestamp(number.CreatedAtMs),
-            CreatedBy = number.CreatedBy,
-            Reason = number.Reason,
-            Reference = number.Reference,
-            IdempotencyKey = number.IdempotencyKey,
             VoidedAt = number.VoidReason is null ? null : ProtobufTime.ToTimestampUnlessZero(number.VoidedAtMs),
-            VoidedBy = number.VoidedBy,
-            VoidReason = number.VoidReason ?? "",
-            CreatedBySubject = number.CreatedBySubject,
-            VoidedBySubject = number.VoidedBySubject,
-        }.WithoutEmptyFields();
+        };
+        if (number.LastFormattedNumber is { } lastNumber)
+        {
+            entry.LastNumber = lastNumber;
+            entry.LastId = number.LastId;
+        }
+
+        var date = number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture);
+        SetUnlessEmpty(date, static (target, text) => target.Date = text);
+        SetUnlessEmpty(number.Series, static (target, text) => target.Series = text);
+        SetUnlessEmpty(number.CreatedBy, static (target, text) => target.CreatedBy = text);
+        SetUnlessEmpty(number.Reason, static (target, text) => target.Reason = text);
+        SetUnlessEmpty(number.Reference, static (target, text) => target.Reference = text);
+        SetUnlessEmpty(number.IdempotencyKey, static (target, text) => target.IdempotencyKey = text);
+        SetUnlessEmpty(number.VoidedBy, static (target, text) => target.VoidedBy = text);
+        SetUnlessEmpty(number.VoidReason, static (target, text) => target.VoidReason = text);
+        SetUnlessEmpty(number.CreatedBySubject, static (target, text) => target.CreatedBySubject = text);
+        SetUnlessEmpty(number.VoidedBySubject, static (target, text) => target.VoidedBySubject = text);
+        return entry;
+
+        void SetUnlessEmpty(string? text, Action<RegisterEntry, string> set)
+        {
+            if (!string.IsNullOrEmpty(text))
+            {
+                set(entry, text);
+            }
+        }
+    }
 
     /// <remarks>At feature level 1, the result can have a guessed date, so the request's text comes first.</remarks>
     public static VoidNumberResponse ToVoided(VoidNumberRequest request, VoidedNumber number) =>

@@ -24,6 +24,7 @@ internal sealed class RegisterReconciliation
     private readonly HashSet<string> _invalidNumbers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<DateOnly>> _documentDatesByPeriod = [];
     private readonly Dictionary<(string Period, string Series), List<(long First, long Last)>> _skippedRanges = [];
+    private readonly Dictionary<DateOnly, string> _periodNamesByDate = [];
     private readonly DifferenceList _differences = new();
     private readonly CheckNumbersResponse _result = new();
     private long _respelledCount;
@@ -113,19 +114,19 @@ internal sealed class RegisterReconciliation
         var isVoid = entry.Kind == EntryKind.Void;
         _result.EntryCount++;
         _result.VoidedCount += isVoid ? 1 : 0;
-        var (text, occurrences) = RemoveDocuments(entry);
+        var (number, occurrences) = RemoveDocuments(entry);
         _hasMatch |= occurrences > 0;
         if (isVoid && occurrences > 0)
         {
-            _differences.Add(DifferenceKind.VoidInUse, text, $"in use, but void: {entry.VoidReason}", entry);
+            _differences.Add(DifferenceKind.VoidInUse, Format(number), $"in use, but void: {entry.VoidReason}", entry);
         }
         else if (!isVoid && occurrences == 0)
         {
-            _differences.Add(DifferenceKind.Unused, text, "issued, but not in use", entry);
+            _differences.Add(DifferenceKind.Unused, entry.Number, "issued, but not in use", entry);
         }
         else if (occurrences > 1)
         {
-            _differences.Add(DifferenceKind.Duplicate, text, $"in use {occurrences} times", entry);
+            _differences.Add(DifferenceKind.Duplicate, Format(number), $"in use {occurrences} times", entry);
         }
     }
 
@@ -206,12 +207,12 @@ internal sealed class RegisterReconciliation
         return later > 0 && number.Id <= ranges[later - 1].Last;
     }
 
-    /// <summary>Returns the text on the documents that have an entry's number, and how many there are.</summary>
-    private (string Text, long Count) RemoveDocuments(RegisterEntry entry)
+    /// <summary>Returns an entry's number as the documents have it, and how many of them there are.</summary>
+    private (ParsedNumber Number, long Count) RemoveDocuments(RegisterEntry entry)
     {
         if ((_schedule.ParseNumber(entry.Number) ?? _schedule.ParseNumberWithoutDate(entry.Number)) is not { } number)
         {
-            return (entry.Number, 0);
+            return default;
         }
 
         var count = _unmatched.Remove(number);
@@ -224,12 +225,12 @@ internal sealed class RegisterReconciliation
                 count = _unmatched.Remove(candidate);
                 if (count > 0)
                 {
-                    return (Format(candidate), count);
+                    return (candidate, count);
                 }
             }
         }
 
-        return (count > 0 ? Format(number) : entry.Number, count);
+        return (number, count);
     }
 
     /// <summary>A number without an entry was trimmed, is older than the register, or was never issued.</summary>
@@ -268,7 +269,16 @@ internal sealed class RegisterReconciliation
         (_request.Period.Length == 0 || period == _request.Period)
         && (_request.Series.Length == 0 || series == _request.Series);
 
-    private string GetPeriodName(DateOnly date) => _rule.GetPeriodName(_rule.GetPeriodStartDate(date));
+    private string GetPeriodName(DateOnly date)
+    {
+        // This runs for every row, and the dates repeat.
+        if (!_periodNamesByDate.TryGetValue(date, out var name))
+        {
+            name = _periodNamesByDate[date] = _rule.GetPeriodName(_rule.GetPeriodStartDate(date));
+        }
+
+        return name;
+    }
 
     private string Format(ParsedNumber number) =>
         _schedule
