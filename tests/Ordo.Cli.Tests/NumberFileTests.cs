@@ -42,6 +42,7 @@ public sealed class NumberFileTests
     [InlineData("note,number\n\"a\nb\",R-1\nc,R-2\n")]
     [InlineData("number,customer,credits\nR-1,Acme,\nDraft,Acme,\nR-2,Acme,R-1\nEnd of report\n")]
     [InlineData("Type,number\nbills,R-1\ncredit,R-2\n")]
+    [InlineData("Number,Net\nPosted (2),11\nR-1,5\nR-2,6\nMay 2026 Total,11\nDraft (1),5\n/,5\n")]
     public void Layout_gives_the_numbers_of_its_clean_form(string file) => Assert.Equal("R-1|R-2", Check(file));
 
     [Theory]
@@ -95,6 +96,7 @@ public sealed class NumberFileTests
     [InlineData("note,number\n\"a,R-1\nb\",R-2\n", "Line 2 has a quote that is not closed")]
     [InlineData("Type,No\nbills,R-1\ncredit,R-3\n", "Line 3 has 'credit' in column 1")]
     [InlineData("R-1,bills\nR-3,credit\n", "Line 2 has 'credit' in column 2")]
+    [InlineData("R-1\nR-2.pdf\n", "Line 2 has 'R-2.pdf', which has other text")]
     public void Doubtful_file_is_an_error_that_names_the_cause(string file, string cause) =>
         AssertRejected(cause, () => Check(file));
 
@@ -107,6 +109,7 @@ public sealed class NumberFileTests
     [InlineData("number,zip\n00007,10115\nzip,invoice\n10115,00008\n", "Line 3 seems to be a header")]
     [InlineData("Customer,number\nTotal,01007\n", "If 01007 is a number in use, change the text 'Total'")]
     [InlineData("Name,Total,Quantity\n#1,5.00,10000\n", "--column: 'Name', 'Total', 'Quantity'.")]
+    [InlineData("Page,1,\nItem,Type,Ref\n1,SI,00007\n", "--column: '2', '3'.")]
     public void Numbers_of_digits_are_not_confused_with_other_values(string file, string cause) =>
         AssertRejected(cause, () => Check(file, "{id:00000}"));
 
@@ -131,6 +134,7 @@ public sealed class NumberFileTests
     )]
     [InlineData("{id}", "number,customer,net\n1,Acme,5\n,Acme,\n,Studio 54,\n2,Acme,5\nTotal 2026,,10\n", "1|2")]
     [InlineData("A\u2013{id}", "A\u20131\n", "A\u20131")]
+    [InlineData("{id}", "number\n1\n\n(1 row affected)\n\nCompletion time: 2027-01-09T15:30:00.12+00:00\n", "1")]
     public void Format_decides_what_a_number_is(string format, string file, string expected) =>
         Assert.Equal(expected, Check(file, format));
 
@@ -178,6 +182,7 @@ public sealed class NumberFileTests
     [InlineData("number,qty\n1005,1\nqty,#\n2,1099\n", "orders", "Line 3 seems to be a header")]
     [InlineData("number,qty,net\n1005,1,5\nqty,order_no,2026\n2,1099,5\n", "orders", "Line 3 seems to be a header")]
     [InlineData("sequence,number,note\norders,999,bills\norders,12,345\n", null, "can be 12 or 12,345")]
+    [InlineData("number,net\n1005,5\nOrder (1099),5\n", "orders", "Line 3 has 'Order (1099)', which has other text")]
     public void Resume_takes_no_doubtful_number(string file, string? sequence, string cause) =>
         AssertRejected(cause, () => Resume(file, sequence));
 
@@ -195,10 +200,20 @@ public sealed class NumberFileTests
     [InlineData("{id}", "number,credit,net\n1005,,5\n,1099,5000\n", "number", "")]
     [InlineData("R-{id}", "sequence,number,credits\nbills,R-1,\nother,L-8,R-7\n", null, "R-7")]
     [InlineData("T-{id}", "sequence,number\nt-9,T-1\n", null, "")]
+    [InlineData("R-{id}{mod97}", "number,credits\nR-292,R-195\n", null, "")]
+    [InlineData("R-{id}", "number,file\nR-1,R-2.pdf\n", null, "R-2")]
+    [InlineData("R-{id}", "sequence,number,credit\nbills,R-1,cn-9\ncredits,CN-3,\n", null, "cn-9")]
+    [InlineData("R-{id}", "sequence,number,credit\nbills,R-1,CN-3\ncredits,CN-3,\n", null, "")]
+    [InlineData("R-{id}", "sequence,number,credit\ncredits,CN-3,\nlater,CN-8,CN-9\ncn-7,1,\n", null, "")]
     public void Resume_finds_a_higher_number_in_any_cell(string format, string file, string? column, string expected)
     {
         var shape = new NumberShape([format]);
-        var shapes = new Dictionary<string, NumberShape>(StringComparer.Ordinal) { ["bills"] = shape, ["t-9"] = shape };
+        var shapes = new Dictionary<string, NumberShape>(StringComparer.Ordinal)
+        {
+            ["bills"] = shape,
+            ["t-9"] = shape,
+            ["credits"] = new(["CN-{id}"]),
+        };
         var options = new NumberFileOptions(shapes, "bills", column, ReadsAllSequences: true);
         var check = new StrayNumberCheck(options.Shapes);
         var reader = new NumberFileReader(options, row => check.Add(new UsedNumber(row.Sequence, row.Number)));

@@ -157,6 +157,25 @@ public sealed class ResumeTests
     }
 
     [Fact]
+    public async Task Number_of_another_sequence_stops_a_resume_only_if_that_sequence_resumes()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "bills", "--format", "R-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "credits", "--format", "CN-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        string[] rows = ["sequence,number,credit", "bills,R-1,CN-2"];
+
+        Assert.Equal(1, (await member.ResumeAsync(rows, "--all")).ExitCode);
+        Assert.Equal(1, (await member.ResumeAsync([.. rows, "credits,CN-1,"])).ExitCode);
+        (await member.ResumeAsync(rows)).AssertSuccess();
+        (await member.ResumeAsync([.. rows, "credits,CN-2,"], "--all")).AssertSuccess();
+
+        Assert.Equal(["CN-3"], await cluster.RunOrdoAndGetOutputAsync("next", "credits", "--date", "2026-12-31"));
+    }
+
+    [Fact]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

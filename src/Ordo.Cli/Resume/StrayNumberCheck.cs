@@ -45,7 +45,9 @@ internal sealed class StrayNumberCheck(IReadOnlyDictionary<string, NumberShape> 
     /// <exception cref="CommandException">The plan would let a sequence issue a stray number again.</exception>
     public async Task VerifyAsync(OrdoClient client, ResumePlan plan)
     {
-        var sequences = plan.Sequences.Where(item => item.Errors.Count == 0).ToDictionary(item => item.Name);
+        var sequences = plan
+            .Sequences.Where(item => item.Errors.Count == 0 && (plan.Options.All || !item.IsOmitted))
+            .ToDictionary(item => item.Name);
         var planned =
             from sequence in sequences.Values
             from counter in sequence.Counters

@@ -64,6 +64,9 @@ internal static partial class CellText
     /// <summary>Whether a cell is an integer and a word, as in <c>9 invoices</c>.</summary>
     public static bool IsCount(string cell) => Count().IsMatch(cell);
 
+    /// <summary>Whether a cell names a group of rows, as in <c>Posted (9)</c> and <c>May 2026 Total</c>.</summary>
+    public static bool IsGroupLabel(string cell) => GroupLabel().IsMatch(cell);
+
     public static string RemoveDatesAndTimes(string cell) => DateOrTime().Replace(cell, "");
 
     [GeneratedRegex(@"\A([^0-9]*|\p{L}{4}[\p{L} _]*[0-9])\z", Options)]
@@ -84,7 +87,10 @@ internal static partial class CellText
     [GeneratedRegex(@"[,;|]\S|\t", Options)]
     private static partial Regex Separator();
 
-    [GeneratedRegex(@"\A(\([0-9]+ [\p{L} ]+\)\z|[0-9]+ rows? (in set|selected)|Time: [0-9.,]+ ms)", Options)]
+    [GeneratedRegex(
+        @"\A(\([0-9]+ [\p{L} ]+\)\z|[0-9]+ rows? (in set|selected)|Time: [0-9.,]+ ms|Completion time: )",
+        Options
+    )]
     private static partial Regex ShellFooter();
 
     [GeneratedRegex(@"\A((\S+ ){0,3}(errore?|fatal|fehler|erreur)\b[^:]{0,40}|ORA-[0-9]{5}): ", Options)]
@@ -98,4 +104,7 @@ internal static partial class CellText
 
     [GeneratedRegex(@"\A[0-9]+ \p{L}{4,}\W*\z", Options)]
     private static partial Regex Count();
+
+    [GeneratedRegex($@"\A\p{{L}}{{3}}[\p{{L}} ]*( [0-9]{{4}})? (\([0-9]+\)|{TotalPattern}:?)\z", Options)]
+    private static partial Regex GroupLabel();
 }

@@ -96,14 +96,20 @@ internal sealed class NumberFileLayoutFinder(NumberFileOptions options)
             return (named, options.FindNamedNumber(named)!.Value);
         }
 
-        if (rows.Find(IsData) is { } data)
+        // Any integer can be a damaged number of digits, even the page number in a title. An intact number comes first.
+        if (options.Shape is { } shape && (FindCell(shape.IsMatch) ?? FindCell(shape.IsCandidate)) is { } cell)
         {
-            return (data, data.FindColumns(options.Shape!.IsCandidate).First());
+            return cell;
         }
 
         // The file may start with the rows of other sequences.
         var isPairs = rows.Count(IsPair) >= rows.Count(row => row.UsedCount > 2);
         return isPairs && rows.Find(IsPair) is { } pair ? (pair, 1) : null;
+
+        (CsvLine, int)? FindCell(Func<string, bool> predicate) =>
+            rows.Find(row => row.Cells.Any(predicate)) is { } found
+                ? (found, found.FindColumns(predicate).First())
+                : null;
     }
 
     private int FindSequenceIndex(NumberFileLayout layout, List<CsvLine> rows, CsvLine? first)

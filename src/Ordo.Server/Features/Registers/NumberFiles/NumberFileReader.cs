@@ -40,6 +40,8 @@ internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberR
 
     private NumberFileLayout Layout => _guard.Layout;
 
+    private NumberPrefixIndex Prefixes => field ??= new(options.Shapes);
+
     /// <summary>Returns the numbers, and closes the stream. Act on none before the enumeration has ended.</summary>
     /// <exception cref="NumberFileException">The file cannot be read with certainty.</exception>
     public IEnumerable<NumberRow> Read(Stream stream)
@@ -91,12 +93,7 @@ internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberR
         if (onStrayNumber is not null)
         {
             ReportStrayNumbers(row, sequence, shape, isNumber ? text : null);
-
-            // A row of another sequence, or of none, can also have a number of the one that the user has named.
-            if (sequence != options.Sequence && options.Shape?.IsMatch(text) == false)
-            {
-                ReportStrayNumbers(row, options.Sequence!, options.Shape, ownNumber: null);
-            }
+            ReportNumbersOfOtherSequences(row, sequence, text);
         }
 
         if (!isNumber)
@@ -162,6 +159,19 @@ internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberR
             foreach (var number in cell == ownNumber || cell == sequence ? [] : shape.FindMentions(cell))
             {
                 onStrayNumber!(new NumberRow(row.Line, sequence, number, row.HasLineBreak));
+            }
+        }
+    }
+
+    /// <summary>The row of an invoice can also have the number of its credit note, from another sequence.</summary>
+    private void ReportNumbersOfOtherSequences(CsvLine row, string sequence, string text)
+    {
+        foreach (var name in Prefixes.FindSequences(row, sequence, text).Append(options.Sequence))
+        {
+            // If the row's own number has this format too, its other cells refer to the row's sequence.
+            if (name is not null && name != sequence && options.Shapes[name] is var shape && !shape.IsMatch(text))
+            {
+                ReportStrayNumbers(row, name, shape, ownNumber: null);
             }
         }
     }

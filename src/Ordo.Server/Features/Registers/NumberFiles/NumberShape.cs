@@ -46,9 +46,11 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
 
     private Regex Delimited => field ??= CreateRegex($"""(?:\A|[,;\t|\r\n])[ "'=]*{Pattern}[ "]*(?:\z|[,;\t|\r\n])""");
 
-    /// <summary>The end allows for a missing line break between two joined files, but not for a suffix.</summary>
+    /// <summary>The end allows for a file extension or a missing line break, but not for a suffix such as -A.</summary>
     private Regex Embedded =>
-        field ??= CreateRegex($@"(?<![\w./-]){Pattern}(?=\.?(?![\w./-])|\p{{L}}{{4}}|(?![0-9]){Pattern})");
+        field ??= CreateRegex(
+            $@"(?<![\w./-]){Pattern}(?=\.?(?![\w./-])|\.\p{{L}}{{3}}|\p{{L}}{{4}}|(?![0-9]){Pattern})"
+        );
 
     /// <summary>The placeholders of each format, in the order of their groups.</summary>
     private List<string[]> PlaceholdersByFormat =>
@@ -101,7 +103,7 @@ internal sealed partial class NumberShape(IReadOnlyList<string> formats)
             for (var position = placeholders.Length - 1; position >= 0; position--)
             {
                 var isId = placeholders[position].StartsWith("{id", StringComparison.Ordinal);
-                if (isId || placeholders[position] == "{luhn}")
+                if (isId || placeholders[position] is "{luhn}" or "{mod97}")
                 {
                     var group = match.Groups[position + 1];
                     id = isId ? ulong.Parse(group.ValueSpan, CultureInfo.InvariantCulture) : id;

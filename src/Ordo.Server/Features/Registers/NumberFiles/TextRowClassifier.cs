@@ -86,8 +86,15 @@ internal sealed class TextRowClassifier(NumberFileOptions options)
         // A sequence can be named "total", and "1099 paid" looks like "9 invoices".
         var mayNameSequence = layout.HasSequence && row.OnlyCell is null && CellText.HasDigit(text);
         var isCount = options.Shape is { IsNumeric: false } && !NumbersHaveWords && CellText.IsCount(text);
+
+        // With plain IDs, the count or the year of a group looks like a number.
+        var isGroup =
+            !NumbersHaveWords
+            && CellText.IsGroupLabel(text)
+            && options.Shape is { } shape
+            && !row.Cells.Any(shape.IsMentionedIn);
         return !mayNameSequence
-            && (isCount || CellText.StartsWithTotal(text) || CellText.IsTotal(row.FilledCells.First()))
+            && (isCount || isGroup || CellText.StartsWithTotal(text) || CellText.IsTotal(row.FilledCells.First()))
             && !options.HasCertainNumber(row)
             && !MentionsNumber(row.OnlyCell ?? text, layout);
     }
