@@ -65,9 +65,6 @@ internal sealed partial class Batch
         return true;
     }
 
-    /// <summary>Returns a caller's position in the request of the latest attempt.</summary>
-    public int IndexOf(WaitingCaller caller) => _callers.IndexOf(caller);
-
     /// <summary>Keeps further callers out.</summary>
     public void Close() => OpenIn?.Close(this);
 

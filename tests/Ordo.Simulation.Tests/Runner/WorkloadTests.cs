@@ -92,7 +92,8 @@ public sealed class WorkloadTests
         bool IsComplete() =>
             counters
                 is { RequestsThrottled: > 0, ExecutedRequestsRetriedAfterEviction: > 0 }
-                    and { MergedKeyedRequests: > 0, MergedDocumentRequests: > 0, SilentMembersLeft: > 0 };
+                    and { MergedKeyedRequests: > 0, MergedDocumentRequests: > 0, SilentMembersLeft: > 0 }
+                    and { MergedInvalidRequests: > 0, WritesCanceledInFlight: > 0 };
     }
 
     [Fact]

@@ -95,6 +95,8 @@ internal sealed class InvariantCheckers
 
     public ExactlyOnceChecker ExactlyOnceChecker { get; } = new();
 
+    public CallerResultChecker CallerResultChecker { get; } = new();
+
     public LinearizabilityChecker LinearizabilityChecker { get; } = new();
 
     public ReadValueChecker ReadValueChecker { get; } = new();
@@ -287,6 +289,7 @@ internal sealed class InvariantCheckers
 
         IdOrderChecker.OnCommandApplied(execution);
         ExactlyOnceChecker.OnCommandApplied(execution);
+        CallerResultChecker.OnCommandApplied(execution);
         RegisterNumberChecker.OnCommandApplied(execution);
         RecoveryChecker.OnCommandApplied(execution);
         FeatureLevelChecker.OnCommandApplied(execution, MembershipChangeChecker.CommittedMembership.AllMembers);

@@ -29,6 +29,9 @@ internal sealed class CommandAttempt(
 {
     public Command Command => command;
 
+    /// <summary>The failure with which the member has answered, or null.</summary>
+    public Failure? Failure { get; private set; }
+
     protected override int RequiredFeatureLevel => command.RequiredFeatureLevel;
 
     public void OnCompleted(in CommandResult result, ulong position)
@@ -40,7 +43,12 @@ internal sealed class CommandAttempt(
     public void OnFailed(in Failure failure)
     {
         var outcome = failure.Kind == FailureKind.OutcomeUnknown ? AttemptOutcome.Unknown : AttemptOutcome.Unavailable;
-        CompleteAfterNetworkDelay(() => ReportOutcome(outcome, default));
+        var failureCopy = failure;
+        CompleteAfterNetworkDelay(() =>
+        {
+            Failure = failureCopy;
+            ReportOutcome(outcome, default);
+        });
     }
 
     protected override MemberInput CreateMemberInput(Instant deadline) =>
@@ -52,10 +60,24 @@ internal sealed class CommandAttempt(
 
     private void ReportOutcome(AttemptOutcome outcome, in CommandResult result)
     {
-        var counters = World.Counters;
-        counters.CommandAttempts++;
         World.LastCommandResultAt =
             outcome == AttemptOutcome.Completed ? World.EventQueue.Now : World.LastCommandResultAt;
+        for (var i = 0; i < command.RequestCount; i++)
+        {
+            CountRequest(outcome, result.ForRequest(i));
+        }
+
+        World.Trace.WriteLine(
+            $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.Payload}"
+        );
+        World.Observer.CommandAttemptEnded?.Invoke(this, outcome, result);
+        onCompleted(this, outcome, result);
+    }
+
+    private void CountRequest(AttemptOutcome outcome, in CommandResult result)
+    {
+        var counters = World.Counters;
+        counters.CommandAttempts++;
         counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
         counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
         counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
@@ -68,11 +90,5 @@ internal sealed class CommandAttempt(
             counters.DiskBudgetRejections += quota.Budget == BudgetKind.Disk ? 1 : 0;
             counters.UserQuotaRejections += quota.Scope == QuotaScope.User ? 1 : 0;
         }
-
-        World.Trace.WriteLine(
-            $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.Payload}"
-        );
-        World.Observer.CommandAttemptEnded?.Invoke(this, outcome, result);
-        onCompleted(this, outcome, result);
     }
 }

@@ -10,6 +10,11 @@ namespace Ordo.Simulation;
 internal sealed class RandomCommandClient(SimulationWorld world, int number, CommandGenerator generator)
     : SimulatedClient(world, number)
 {
+    private const int MaxRepeatedRequests = 3;
+
+    /// <summary>The latest requests that fit in a batch, oldest first.</summary>
+    private readonly Queue<GeneratedRequest> _recentSmallRequests = [];
+
     protected override void SendNextRequest()
     {
         if (Random.NextBool(0.005))
@@ -28,19 +33,45 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
         }
     }
 
-    private void SendGeneratedRequest(GeneratedRequest request) =>
+    private void SendGeneratedRequest(GeneratedRequest request)
+    {
+        var (command, session) = AddNeighbors(request);
         SendCommand(
             PickHost(),
-            request.Command,
-            request.SessionRequestId,
-            (_, _, result) =>
+            command,
+            session,
+            (_, _, entryResult) =>
             {
+                var result = entryResult.ForRequest(command.RequestCount - 1);
                 generator.RecordOpenedSession(request.Command, result);
                 World.Counters.RequestsRejectedAsSuspended += result.Status == CommandStatus.SequenceSuspended ? 1 : 0;
                 ScheduleNextRequest();
             },
             request.Principal
         );
+    }
+
+    /// <summary>Puts a small request into a batch, behind retries of its sender's recent requests.</summary>
+    private BatchItem AddNeighbors(GeneratedRequest request)
+    {
+        var own = new BatchItem(request.Command, request.SessionRequestId);
+        if (!World.Profile.HasBatches || !request.Command.FitsInBatch)
+        {
+            return own;
+        }
+
+        var retries = _recentSmallRequests
+            .Where(recent => recent.Principal == request.Principal && Random.NextBool(0.5))
+            .Select(recent => new BatchItem(recent.Command, recent.SessionRequestId))
+            .ToList();
+        _recentSmallRequests.Enqueue(request);
+        if (_recentSmallRequests.Count > MaxRepeatedRequests)
+        {
+            _recentSmallRequests.Dequeue();
+        }
+
+        return retries.Count == 0 ? own : new BatchItem(new BatchCommand([.. retries, own]));
+    }
 
     private void ReadMemberState(Action<IStateView> read, bool isLocal)
     {

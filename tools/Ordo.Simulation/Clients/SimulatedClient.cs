@@ -115,12 +115,6 @@ internal abstract class SimulatedClient
             _ => new TopicRetention(MaxMessages: 100, MaxAgeMs: Random.NextInRange(100, 10_000)),
         };
 
-    protected UpdateRetentionCommand GenerateRetentionUpdate(string topicName)
-    {
-        var (maxMessages, maxBytes, maxAgeMs) = PickRetention();
-        return new(topicName, maxMessages, maxBytes, maxAgeMs);
-    }
-
     protected TimeSpan PickRequestTimeout() =>
         TimeSpan.FromMilliseconds(Random.NextBool(0.1) ? Random.NextInRange(1, 50) : Random.NextInRange(500, 5000));
 

@@ -1,10 +1,11 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Client;
 using Ordo.Client.Connections;
 using Ordo.Client.Requests;
 using Ordo.Primitives;
-using Ordo.Protocol;
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
@@ -13,16 +14,15 @@ namespace Ordo.Simulation;
 /// Runs the real client's <see cref="WriteMachine{TConnection}"/> over simulated connections, as
 /// <see cref="WriteInvoker"/> does over gRPC. It makes no decision about a write.
 /// </summary>
-/// <remarks>Cancellation, tokens, TLS errors and the move to the leader are left to the client's own tests.</remarks>
+/// <remarks>Tokens, TLS errors and the move to the leader are left to the client's own tests.</remarks>
 internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom random, Func<SimulatedHost> pickHost)
 {
     /// <summary>How often a connection breaks just before a reply would have arrived.</summary>
     private const double LostReplyChance = 0.02;
 
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly WriteMachine<Connection> _machine = new(
+    private readonly WriteMachine<SimulatedFrontEnd> _machine = new(
         new WriteSettings(StallTimeout, new RetryPolicy(new Random(random.Next(int.MaxValue))), CreateNonce: () =>
             random.NextUInt64() >> 1
         )
@@ -31,8 +31,8 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     private readonly Batcher _batcher = new(useSessions: true);
     private readonly Instant _startedAt = world.EventQueue.Now;
     private readonly List<SimulatedWrite> _writes = [];
-    private readonly List<WriteCall<Connection>> _calls = [];
-    private Connection? _connection;
+    private readonly List<WriteCall<SimulatedFrontEnd>> _calls = [];
+    private SimulatedFrontEnd? _connection;
 
     /// <summary>The identity of the open stream, or null. Replies for an earlier stream are dropped.</summary>
     private object? _stream;
@@ -54,6 +54,29 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         world.EventQueue.ScheduleAfter(TimeSpan.Zero, Run);
     }
 
+    /// <summary>Cancels a write, unless it has ended. One that may have taken effect still gets its outcome.</summary>
+    public void Cancel(SimulatedWrite write)
+    {
+        if (write.Batch is not { } batch)
+        {
+            return;
+        }
+
+        var error = batch.Cancel(write);
+        _machine.OnCallerCanceled(batch, Now);
+        if (write.IsCanceled)
+        {
+            world.Counters.WritesCanceledInFlight++;
+        }
+        else
+        {
+            write.Failure = error;
+            Resume(write);
+        }
+
+        Run();
+    }
+
     /// <summary>Stops an idle client without acknowledging its responses or deleting its session.</summary>
     public void Kill() => _machine.Close();
 
@@ -73,22 +96,26 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
 
         if (effects.Acknowledgment is { } acknowledgment && _connection is not null)
         {
-            var command = new AcknowledgeResponsesCommand(acknowledgment.Id, acknowledgment.LowestPending);
-            new CommandAttempt(world, _connection.Host, command, null, (_, _, _) => { }).Start(MemberTimeout);
+            _connection.Call(acknowledgment, session: null, (_, _) => { });
         }
 
         foreach (var write in effects.EndedCallers)
         {
-            _writes.Remove((SimulatedWrite)write);
-            write.Resume();
+            Resume((SimulatedWrite)write);
         }
 
         Send();
         if (!_isTickScheduled && (_machine.IsBusy || _machine.AcknowledgeAt is not null))
         {
             _isTickScheduled = true;
-            world.EventQueue.ScheduleAfter(WriteMachine<Connection>.TickInterval, Tick);
+            world.EventQueue.ScheduleAfter(WriteMachine<SimulatedFrontEnd>.TickInterval, Tick);
         }
+    }
+
+    private void Resume(SimulatedWrite write)
+    {
+        _writes.Remove(write);
+        write.Resume();
     }
 
     private void Tick()
@@ -111,7 +138,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
             && pickHost() is { ProcessWithStartedMember.CanHandshake: true } host
         )
         {
-            _connection = new Connection(host, host.ProcessWithStartedMember);
+            _connection = new SimulatedFrontEnd(world, host.ProcessWithStartedMember);
         }
 
         if (_connection is null)
@@ -132,59 +159,44 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
 
         while (_machine.TakeFrame(Now)?.Message is { } frame)
         {
-            foreach (var item in frame.Items)
-            {
-                SendItem(
-                    item,
-                    new SessionRequestId(frame.SessionId, item.RequestNumber, frame.LowestPending, item.Nonce)
-                );
-            }
+            SendFrame(frame);
         }
     }
 
-    private void SendItem(RequestItem item, SessionRequestId id)
+    private void SendFrame(ExecuteRequest frame)
     {
-        var stream = _stream;
-        world.Counters.MergedKeyedRequests += item.NextGroup?.Requests is [{ HasDate: false }, ..] ? 1 : 0;
-        world.Counters.MergedDocumentRequests += item.NextGroup?.Requests is [{ HasDate: true }, ..] ? 1 : 0;
-        SendCommand(
-            ProtocolTranslator.ToCommand(item),
-            id,
-            isAwaited: () => _stream == stream,
-            (outcome, result) =>
+        foreach (var item in frame.Items)
+        {
+            world.Counters.MergedKeyedRequests += item.NextGroup?.Requests is [{ HasDate: false }, ..] ? 1 : 0;
+            world.Counters.MergedDocumentRequests += item.NextGroup?.Requests is [{ HasDate: true }, ..] ? 1 : 0;
+            RecordAttempt(frame.SessionId, item.RequestNumber, item.Nonce);
+        }
+
+        var (connection, stream) = (_connection!, _stream);
+        connection.Execute(frame, (reply, answer) =>
+        {
+            if (_stream == stream)
             {
-                var reply = ProtocolTranslator.ToReply(outcome, result);
-                reply.RequestNumber = id.RequestNumber;
-                _machine.OnReplyFrame(new() { Items = { reply } }, hasClientMoved: false, Now);
+                Receive(connection, answer, () => _machine.OnReplyFrame(reply, hasClientMoved: false, Now));
             }
-        );
+        });
     }
 
-    private void SendCall(WriteCall<Connection> call)
+    private void SendCall(WriteCall<SimulatedFrontEnd> call)
     {
         _calls.Add(call);
-        var command = _writes.Find(write => write.Batch == call.Batch)?.Command ?? new CreateSessionCommand();
-        SessionRequestId? id = call.Session is { } session
-            ? new(session.SessionId, session.RequestNumber, session.LowestPending, session.Nonce)
-            : null;
-        SendCommand(
-            command,
-            id,
-            isAwaited: () => _calls.Contains(call),
-            (outcome, result) =>
+        if (call.Session is { } session)
+        {
+            RecordAttempt(session.SessionId, session.RequestNumber, session.Nonce);
+        }
+
+        call.Connection.Call(call.Batch.Request, call.Session?.ToRequestId(), (reply, answer) =>
+        {
+            if (_calls.Contains(call))
             {
-                _calls.Remove(call);
-                if (ProtocolTranslator.ToReply(outcome, result).Problem is { } problem)
-                {
-                    _machine.OnCallFailed(call, new MemberCallException(problem.ToRpcException()), Now);
-                }
-                else
-                {
-                    var sessionId = (result.Payload as OpenedSession)?.SessionId ?? 0;
-                    _machine.OnCallSucceeded(call, new CreateSessionResponse { Id = sessionId }, Now);
-                }
+                Receive(call.Connection, answer, () => EndCall(call, reply));
             }
-        );
+        });
         world.EventQueue.ScheduleAfter(call.Timeout, () =>
         {
             if (_calls.Remove(call))
@@ -195,49 +207,66 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         });
     }
 
-    private void SendCommand(
-        Command command,
-        SessionRequestId? id,
-        Func<bool> isAwaited,
-        Action<AttemptOutcome, CommandResult> onReply
-    )
+    private void EndCall(WriteCall<SimulatedFrontEnd> call, OperationResult<IMessage> reply)
     {
-        var connection = _connection!;
-        var senders = _writes.FindAll(write =>
-            write.Batch is { Outcome.IsAwaitingReply: true } batch && batch.RequestNumber == id?.RequestNumber
-        );
-        senders.ForEach(write => write.RecordAttempt(id!.Value, write.Batch!.IndexOf(write)));
-        new CommandAttempt(world, connection.Host, command, id, OnCompleted).Start(MemberTimeout);
-
-        void OnCompleted(CommandAttempt attempt, AttemptOutcome outcome, CommandResult result)
+        _calls.Remove(call);
+        if (reply.IsError)
         {
-            // The attempt also ends with an unknown outcome if a frozen member has said nothing at all.
-            if (!isAwaited() || (outcome == AttemptOutcome.Unknown && connection.Process.IsPaused))
-            {
-                return;
-            }
-
-            if (connection.Process.HasEnded || random.NextBool(LostReplyChance))
-            {
-                BreakConnection();
-            }
-            else
-            {
-                if (
-                    outcome == AttemptOutcome.Completed
-                    && id is not null
-                    && senders.Exists(write => write.Batch is not null)
-                )
-                {
-                    CheckResponse(id.Value, result);
-                }
-
-                onReply(outcome, result);
-            }
-
-            Run();
+            _machine.OnCallFailed(call, new MemberCallException(reply.Error.ToProblem().ToRpcException()), Now);
+        }
+        else
+        {
+            _machine.OnCallSucceeded(call, reply.Value, Now);
         }
     }
+
+    /// <summary>The callers of one request number must get their results in the order of their calls.</summary>
+    private void RecordAttempt(ulong sessionId, ulong requestNumber, ulong nonce)
+    {
+        var senders = FindSenders(requestNumber);
+        var index = 0;
+        foreach (var write in senders)
+        {
+            write.RecordAttempt(new CallerAttempt(sessionId, requestNumber, nonce, index));
+            index += write.IsInvalid ? 0 : 1;
+            world.Counters.MergedInvalidRequests += write.IsInvalid && senders.Count > 1 ? 1 : 0;
+        }
+    }
+
+    private List<SimulatedWrite> FindSenders(ulong requestNumber) =>
+        _writes.FindAll(write =>
+            write.Batch is { Outcome.IsAwaitingReply: true } batch && batch.RequestNumber == requestNumber
+        );
+
+    /// <summary>Passes a reply to the machine, unless it is lost.</summary>
+    private void Receive(SimulatedFrontEnd connection, MemberAnswer answer, Action deliver)
+    {
+        // The attempt also ends with an unknown outcome if a frozen member has said nothing at all.
+        if (answer.Outcome == AttemptOutcome.Unknown && connection.Process.IsPaused)
+        {
+            return;
+        }
+
+        if (connection.Process.HasEnded || random.NextBool(LostReplyChance))
+        {
+            BreakConnection();
+        }
+        else
+        {
+            foreach (var (id, result) in answer.Results.Where(item => IsStillNeeded(item.Id)))
+            {
+                CheckResponse(id, result);
+            }
+
+            deliver();
+        }
+
+        Run();
+    }
+
+    private bool IsStillNeeded(SessionRequestId id) =>
+        FindSenders(id.RequestNumber)
+            .Exists(write => write.Attempts[^1].SessionId == id.SessionId && write.Attempts[^1].Nonce == id.Nonce);
 
     /// <summary>Checks the cluster's response to a request that the client still needs.</summary>
     private void CheckResponse(SessionRequestId id, in CommandResult result)
@@ -258,18 +287,22 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         }
     }
 
-    private void AskAboutSilentMember(Connection silent)
+    private void AskAboutSilentMember(SimulatedFrontEnd silent)
     {
-        var silentId = silent.Host.MemberId.Value;
-        foreach (var host in world.Hosts.Where(host => host != silent.Host))
+        var silentHost = silent.Process.Host;
+        var silentId = silentHost.MemberId.Value;
+        foreach (var host in world.Hosts.Where(host => host != silentHost))
         {
-            if (
-                host.ProcessWithStartedMember is { CanHandshake: true } process
-                && SilentMemberRule.HasClusterLeft((uint)silentId, ProtocolTranslator.ToStatus(process, silentId))
-            )
+            if (host.ProcessWithStartedMember is not { CanHandshake: true } process)
+            {
+                continue;
+            }
+
+            var other = new SimulatedFrontEnd(world, process);
+            if (SilentMemberRule.HasClusterLeft((uint)silentId, other.GetStatus(silentId)))
             {
                 world.Counters.SilentMembersLeft++;
-                EndAttempts(MemberCallException.Interruption(), next: new Connection(host, process));
+                EndAttempts(MemberCallException.Interruption(), next: other);
                 return;
             }
         }
@@ -279,7 +312,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         EndAttempts(new MemberCallException(StatusCode.Unavailable, "Reset."), next: null);
 
     /// <summary>Replaces the connection. Its requests may still be executed, but their replies are dropped.</summary>
-    private void EndAttempts(MemberCallException failure, Connection? next)
+    private void EndAttempts(MemberCallException failure, SimulatedFrontEnd? next)
     {
         if (_stream is not null)
         {
@@ -291,12 +324,5 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         _calls.Clear();
         _connection = next;
         world.EventQueue.ScheduleAfter(TimeSpan.Zero, Run);
-    }
-
-    private sealed class Connection(SimulatedHost host, MemberProcess process)
-    {
-        public SimulatedHost Host => host;
-
-        public MemberProcess Process => process;
     }
 }

@@ -52,8 +52,12 @@ internal sealed class LockClientProcess
     /// <summary>Sends a command once. If that fails, the command may or may not take effect.</summary>
     public void Send(SimulatedHost target, Command command, Action<CommandResult> onResult, Action onFailed)
     {
-        var attempt = new CommandAttempt(_world, target, command, sessionRequestId: null, (_, outcome, result) =>
-            Receive(outcome == AttemptOutcome.Completed ? () => onResult(result) : onFailed, onFailed)
+        // Within a batch, the position of a command differs from that of its log entry. A grant's token must follow it.
+        var isBatched = _world.Profile.HasBatches && command.FitsInBatch && _random.NextBool(0.5);
+        var sent = isBatched ? new BatchCommand([new(LockWorkload.UnrelatedCommand), new(command)]) : command;
+        var index = sent.RequestCount - 1;
+        var attempt = new CommandAttempt(_world, target, sent, sessionRequestId: null, (_, outcome, result) =>
+            Receive(outcome == AttemptOutcome.Completed ? () => onResult(result.ForRequest(index)) : onFailed, onFailed)
         );
         Transmit(() => attempt.Start(Timeout), onFailed);
     }

@@ -20,6 +20,10 @@ internal static class LockWorkload
 
     public static IReadOnlyList<(string Name, int Limit)> Locks { get; } = [("mutex", 1), ("semaphore", 2)];
 
+    /// <summary>A command that affects no lock and no protected data.</summary>
+    public static Command UnrelatedCommand { get; } =
+        new NextIdsCommand(CommandGenerator.GeneratedNamePrefix + "unrelated");
+
     /// <summary>Picks the slowest clock, an exact clock or the fastest clock.</summary>
     public static long PickDrift(SeededRandom random) => (random.Next(3) - 1) * MaxDriftPartsPerMillion;
 

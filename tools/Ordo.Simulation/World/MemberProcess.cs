@@ -23,7 +23,6 @@ internal sealed class MemberProcess
     private readonly SeededRandom _random;
     private readonly EventOrderChecker _eventChecker;
     private readonly RequestCompletionChecker _requestChecker;
-    private readonly RequestBatcher _batcher;
     private readonly Dictionary<long, RequestAttempt> _pendingAttempts = [];
     private readonly List<Action> _actionsDeferredWhilePaused = [];
     private readonly List<RaftEntry> _entriesAppliedInStep = [];
@@ -50,7 +49,6 @@ internal sealed class MemberProcess
         _random = world.CreateNamedRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
         _eventChecker = world.Checkers.CreateEventOrderChecker(host.MemberId);
         _requestChecker = new RequestCompletionChecker(host.MemberId, _eventChecker.OnAnswer);
-        _batcher = new RequestBatcher(this, _random);
         Watches = new MemberWatches(_eventChecker);
     }
 
@@ -83,6 +81,9 @@ internal sealed class MemberProcess
 
     /// <summary>Whether the process is suspended while the rest of the simulation continues.</summary>
     public bool IsPaused { get; private set; }
+
+    /// <inheritdoc cref="PublishedProgress.RejectsBulkData"/>
+    public bool RejectsBulkData => Lifecycle.Progress.RejectsBulkData;
 
     /// <summary>Whether this process answers connection attempts from other members.</summary>
     public bool CanHandshake => !HasEnded && !IsPaused;
@@ -185,14 +186,7 @@ internal sealed class MemberProcess
     public void SubmitRequest(RequestAttempt attempt, MemberInput request)
     {
         _pendingAttempts[attempt.AttemptId] = attempt;
-        if (_world.Profile.HasBatches && request is SubmitCommandInput { Command.FitsInBatch: true } command)
-        {
-            _batcher.Add(command);
-        }
-        else
-        {
-            SubmitRequest(request);
-        }
+        SubmitRequest(request);
     }
 
     /// <summary>

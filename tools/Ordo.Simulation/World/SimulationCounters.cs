@@ -54,6 +54,8 @@ internal sealed class SimulationCounters
     public long DiskBudgetRejections;
     public long MergedKeyedRequests;
     public long MergedDocumentRequests;
+    public long MergedInvalidRequests;
+    public long WritesCanceledInFlight;
     public long SilentMembersLeft;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;

@@ -128,7 +128,10 @@ internal sealed record SimulationProfile
     /// <summary>Whether some clients use leases, locks and the tree. Such runs allow less clock drift.</summary>
     public bool HasLockClients { get; init; }
 
-    /// <summary>Whether small commands pass through a <see cref="RequestBatcher"/>.</summary>
+    /// <summary>
+    /// Whether the clients that submit commands directly also send batches and groups. Those of a
+    /// <see cref="SessionClient"/> result from its frames in every run.
+    /// </summary>
     public bool HasBatches { get; init; }
 
     public required FaultTheme FaultTheme { get; init; }

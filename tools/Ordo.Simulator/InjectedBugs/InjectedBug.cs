@@ -22,6 +22,7 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("published-again-after-a-retry"),
         new("client-resends-in-new-session"),
         new("client-regroups-write-in-doubt"),
+        new("client-returns-numbers-of-others"),
         new("batch-shares-one-position", "locks"),
         new("trim-drops-retained-segment"),
         new("acknowledgment-undoes-move"),

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
+using RegisterEntry = Ordo.Protocol.V1.RegisterEntry;
 
 namespace Ordo.Server.Features;
 

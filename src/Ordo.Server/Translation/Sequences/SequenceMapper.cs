@@ -1,6 +1,7 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
+using Sequence = Ordo.Protocol.V1.Sequence;
 
 namespace Ordo.Server.Features;
 

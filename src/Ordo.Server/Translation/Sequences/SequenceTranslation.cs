@@ -3,6 +3,7 @@ using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
+using Sequence = Ordo.Protocol.V1.Sequence;
 
 namespace Ordo.Server.Features;
 

@@ -2,6 +2,7 @@ using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
+using Topic = Ordo.Protocol.V1.Topic;
 using TopicRetention = Ordo.Protocol.V1.TopicRetention;
 
 namespace Ordo.Server.Features;
