@@ -33,8 +33,13 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
     {
         get
         {
+            if (options.HoldAtLeast == TimeSpan.Zero)
+            {
+                return false;
+            }
+
             var delay = client.Settings.RealTime - _realWaitUntil;
-            return options.HoldAtLeast > TimeSpan.Zero && delay > options.HoldAtLeast / 2 && delay > NormalDelay;
+            return delay > options.HoldAtLeast / 2 && delay > NormalDelay;
         }
     }
 

@@ -11,8 +11,8 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
 
     public string Name => name;
 
-    public async Task<IHeldLock> AcquireAsync(CancellationToken cancellationToken = default) =>
-        (await TryAcquireAsync(UnlimitedWait, cancellationToken).ConfigureAwait(false))!;
+    public Task<IHeldLock> AcquireAsync(CancellationToken cancellationToken = default) =>
+        new LockAcquirer(client, name, options, UnlimitedWait).RunAsync(cancellationToken)!;
 
     public async Task<IHeldLock?> TryAcquireAsync(
         TimeSpan wait = default,
