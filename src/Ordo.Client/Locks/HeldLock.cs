@@ -27,32 +27,26 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
         lease.EndWork();
 
         // Closing the lease also releases the lock. A separate release pays off only if the lease can be reused.
-        if (client.Settings.UseSessions && lease.IsValid && await TryReleaseAsync().ConfigureAwait(false))
+        var canReuseLease = client.Settings.UseSessions && lease.IsValid;
+        if (canReuseLease)
         {
-            await client.Leases.ReturnAsync(lease).ConfigureAwait(false);
-        }
-        else
-        {
-            await client.Leases.CloseAsync(lease).ConfigureAwait(false);
-        }
-    }
+            try
+            {
+                var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
 
-    private async ValueTask<bool> TryReleaseAsync()
-    {
-        try
-        {
-            var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
+                // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
+                var timeout = client.Leases.GetReleaseTimeout();
+                await client.ExecuteAsync(release, static _ => true, declaration: null, timeout).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+                when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
+            {
+                canReuseLease = false;
+            }
+        }
 
-            // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
-            var timeout = client.Leases.GetReleaseTimeout();
-            return await client
-                .ExecuteAsync(release, static _ => true, declaration: null, timeout)
-                .ConfigureAwait(false);
-        }
-        catch (Exception failure)
-            when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
-        {
-            return false;
-        }
+        await (canReuseLease ? client.Leases.ReturnAsync(lease) : client.Leases.CloseAsync(lease)).ConfigureAwait(
+            false
+        );
     }
 }

@@ -159,7 +159,20 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             acquisition.Enqueue = true;
         }
 
-        var (token, slot) = await SendAsync(acquisition, cancellationToken).ConfigureAwait(false);
+        Claim claim;
+        try
+        {
+            claim = await client
+                .ExecuteAsync(acquisition, ReadClaim, declaration: null, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (OrdoCanceledException<Claim> canceled)
+        {
+            FreeSlotOfLateClaim(canceled.Outcome);
+            throw;
+        }
+
+        var (token, slot) = claim;
         using var slotScope = slot;
         _hasJoinedQueue |= token is null;
         while (token is null && Now < _waitUntil)
@@ -185,26 +198,13 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
         return token;
     }
 
-    /// <summary>Returns the token, or else a slot for polling, which the caller must dispose of.</summary>
-    private async ValueTask<Claim> SendAsync(AcquireLockRequest acquisition, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client
-                .ExecuteAsync(acquisition, ReadClaim, declaration: null, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (OrdoCanceledException<Claim> canceled)
-        {
-            _ = canceled.Outcome.ContinueWith(
-                static claim => claim.Result.Slot?.Dispose(),
-                CancellationToken.None,
-                TaskContinuationOptions.OnlyOnRanToCompletion,
-                TaskScheduler.Default
-            );
-            throw;
-        }
-    }
+    private static void FreeSlotOfLateClaim(Task<Claim> outcome) =>
+        _ = outcome.ContinueWith(
+            static claim => claim.Result.Slot?.Dispose(),
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnRanToCompletion,
+            TaskScheduler.Default
+        );
 
     /// <remarks>
     /// The waiter at the front of a queue needs a slot, or it notices its turn late and delays all others. Slots are
@@ -218,5 +218,6 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             ? new Claim(token, Slot: null)
             : new Claim(Token: null, client.LongPollInvoker.RequestSlot());
 
+    /// <summary>The token, or else a slot for polling, which its receiver must dispose of.</summary>
     private readonly record struct Claim(long? Token, LongPollSlot? Slot);
 }

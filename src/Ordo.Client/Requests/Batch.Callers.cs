@@ -11,8 +11,9 @@ internal sealed partial class Batch
     /// The callers in the order of their shares, and thus of their deadlines. One that has left keeps its place until
     /// <see cref="Seal"/> builds a new request.
     /// </summary>
-    private readonly List<WaitingCaller> _callers = [];
+    private readonly List<WaitingCaller> _callers = new(capacity: 1);
     private int _firstWaitingIndex;
+    private bool _hasTracedCaller;
 
     /// <summary>No caller times out before this time.</summary>
     private TimeSpan _minDeadline;
@@ -54,7 +55,11 @@ internal sealed partial class Batch
     /// <summary>Adds a caller to an open batch. Returns false if its request cannot be merged.</summary>
     public bool TryAdd(WaitingCaller caller)
     {
-        if (BatchCodec.TryJoin(Request, _callers.Count, RequestBytes, caller.Request) is not { } addedBytes)
+        // A batch keeps the callers that have left until it is sent. In an outage, it must therefore come to an end.
+        if (
+            _firstWaitingIndex > 0
+            || BatchCodec.TryJoin(Request, _callers.Count, RequestBytes, caller.Request) is not { } addedBytes
+        )
         {
             return false;
         }
@@ -86,11 +91,11 @@ internal sealed partial class Batch
         Request = BatchCodec.Merge(_callers);
         Nonce = nonce;
         Spans = null;
-        foreach (var caller in _callers)
+        for (var i = 0; _hasTracedCaller && i < _callers.Count; i++)
         {
-            if (caller.Span is { } span)
+            if (_callers[i].Span is { } span)
             {
-                (Spans ??= []).Add(span);
+                (Spans ??= new(_callers.Count - i)).Add(span);
             }
         }
     }
@@ -107,26 +112,21 @@ internal sealed partial class Batch
     /// <summary>Gives each waiting caller its share of a successful reply.</summary>
     public void Complete(IMessage? reply, List<WaitingCaller> ended)
     {
-        if (reply is null || !BatchCodec.TrySplit(_callers, reply, static (caller, share) => Deliver(caller, share)))
-        {
-            Fail(
-                new OrdoOutcomeUnknownException($"The member's reply does not match the request.{RetryAdvice}"),
-                ended
-            );
-            return;
-        }
-
         ended.EnsureCapacity(ended.Count + WaitingCount);
-        foreach (var caller in _callers)
+        if (
+            reply is not null
+            && BatchCodec.TrySplit(_callers, reply, ended, static (caller, share, ended) =>
+                Deliver(caller, share, ended)
+            )
+        )
         {
-            if (caller.Batch is not null)
-            {
-                caller.Batch = null;
-                ended.Add(caller);
-            }
+            WaitingCount = 0;
         }
-
-        WaitingCount = 0;
+        else
+        {
+            var cause = new OrdoOutcomeUnknownException($"The member's reply does not match the request.{RetryAdvice}");
+            Fail(cause, ended);
+        }
     }
 
     /// <summary>Fails all waiting callers. The <see cref="Outcome"/> decides which kind of error they get.</summary>
@@ -180,13 +180,15 @@ internal sealed partial class Batch
             .ConvertAll(caller => new Batch(caller, Kind) { OriginalDeadline = OriginalDeadline });
     }
 
-    private static void Deliver(WaitingCaller caller, ReplyShare share)
+    private static void Deliver(WaitingCaller caller, ReplyShare share, List<WaitingCaller> ended)
     {
         if (caller.Batch is null)
         {
             return;
         }
 
+        caller.Batch = null;
+        ended.Add(caller);
         if (share.Problem is { } problem)
         {
             // Every attempt of the batch gets this error for this caller, so it replaces all doubt about earlier ones.
@@ -229,6 +231,7 @@ internal sealed partial class Batch
     {
         caller.Batch = this;
         _callers.Add(caller);
+        _hasTracedCaller |= caller.Span is not null;
         WaitingCount++;
     }
 

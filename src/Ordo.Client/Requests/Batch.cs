@@ -58,6 +58,9 @@ internal sealed partial class Batch
 
     public WriteOutcome Outcome { get; set; }
 
+    /// <summary>Whether a member has rejected a retry that sought the result of an earlier attempt.</summary>
+    public bool WasRejectedInDoubt { get; set; }
+
     public bool WasSent { get; set; }
 
     /// <summary>How many attempts have failed with an error reply.</summary>

@@ -74,7 +74,12 @@ internal static class BatchCodec
 
     /// <summary>Passes each caller its share of the reply to <see cref="Merge"/>'s request.</summary>
     /// <returns>False if the reply does not have exactly the expected size. No caller gets a share then.</returns>
-    public static bool TrySplit(List<WaitingCaller> callers, IMessage reply, Action<WaitingCaller, ReplyShare> deliver)
+    public static bool TrySplit<TState>(
+        List<WaitingCaller> callers,
+        IMessage reply,
+        TState state,
+        Action<WaitingCaller, ReplyShare, TState> deliver
+    )
     {
         // The requests of a batch are all of one kind, and all for the same number of results.
         var request = callers[0].Request;
@@ -108,7 +113,7 @@ internal static class BatchCodec
             var count = CountResults(request, part);
             for (var index = 0; index < count; index += countPerCaller)
             {
-                deliver(callers[served++], new ReplyShare(part!, index, countPerCaller));
+                deliver(callers[served++], new ReplyShare(part!, index, countPerCaller), state);
             }
         }
 

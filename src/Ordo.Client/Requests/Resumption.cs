@@ -20,11 +20,15 @@ internal sealed class Resumption(List<WaitingCaller> callers, IThreadPoolWorkIte
             Start();
         }
 
+        var threadContext = ExecutionContext.Capture()!;
         while (Interlocked.Increment(ref _nextStep) - 1 is var step && step < _stepCount)
         {
             if (step < callers.Count)
             {
                 callers[step].Resume();
+
+                // A caller that has suppressed the flow of its context would pass its AsyncLocal values to the next.
+                ExecutionContext.Restore(threadContext);
             }
             else
             {

@@ -188,17 +188,9 @@ internal sealed partial class WriteMachine<TConnection>
             batch.HasRetriedWithNewToken = true;
             Retry(batch, withBackoff: false);
         }
-        else if (rejection is null)
+        else if (rejection is null || MayResolveDoubt(batch, code))
         {
-            Retry(batch, withBackoff: true);
-        }
-        else if (MayResolveDoubt(batch, code))
-        {
-            if (batch.HasSession && !_rejectedInDoubt.Contains(batch))
-            {
-                _rejectedInDoubt.Add(batch);
-            }
-
+            batch.WasRejectedInDoubt |= rejection is not null;
             Retry(batch, withBackoff: true);
         }
         else

@@ -41,9 +41,6 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     /// <summary>The sessionless calls that wait for their <see cref="Batch.RetryAt"/>.</summary>
     private readonly LinkedList<Batch> _delayedCalls = [];
 
-    /// <summary>The batches of the window that are being retried after a rejection, to resolve a doubt.</summary>
-    private readonly List<Batch> _rejectedInDoubt = [];
-
     /// <summary>
     /// The only unary call in the window. Concurrent calls could overtake each other, so that a sequence would be
     /// updated before it has been created.
@@ -164,12 +161,9 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     /// <remarks>The window cannot slide past its oldest batch, however many later ones have completed.</remarks>
     private void UnpinWindow()
     {
-        if (_rejectedInDoubt.Count > 0 && (!_window.HasCapacity || _window.NextRequestNumber >= EndOfThrottle))
+        while (_window.Oldest is { WasRejectedInDoubt: true } rejected && IsWindowStuck())
         {
-            foreach (var batch in _rejectedInDoubt.ToList())
-            {
-                Fail(batch, new OrdoOutcomeUnknownException($"Its retry was rejected. {batch.LastError}"));
-            }
+            Fail(rejected, new OrdoOutcomeUnknownException($"Its retry was rejected. {rejected.LastError}"));
         }
 
         // A batch that has had no effect can simply take a new number.
@@ -181,6 +175,21 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
             _window.Remove(overtaken);
             _window.Add(overtaken);
         }
+    }
+
+    /// <summary>Whether no new batch can be sent until the oldest one, or another rejected one, has ended.</summary>
+    private bool IsWindowStuck()
+    {
+        if (!_window.HasFreeNumber)
+        {
+            return true;
+        }
+
+        var isFull = !_window.HasCapacity || _window.NextRequestNumber >= EndOfThrottle;
+        return isFull
+            && !_window
+                .ListBatches()
+                .Any(static batch => batch is { Outcome.IsAwaitingReply: true, WasRejectedInDoubt: false });
     }
 
     /// <summary>Returns the next deadline. A batch that is held back does not time out while others complete.</summary>
@@ -286,7 +295,6 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
         batch.Close();
         PendingCount--;
         batch.IsPending = false;
-        _rejectedInDoubt.Remove(batch);
         if (batch == _sessionCall)
         {
             _sessionCall = null;

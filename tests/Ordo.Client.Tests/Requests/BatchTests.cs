@@ -117,6 +117,20 @@ public sealed class BatchTests : WriteMachineFixture
     }
 
     [Fact]
+    public void Batch_does_not_collect_expired_callers_throughout_an_outage()
+    {
+        var first = Submit(new NextRequest()).Batch!;
+        for (var step = 0; step < 4; step++)
+        {
+            Now += CallTimeout / 2;
+            Tick();
+            Submit(new NextRequest());
+        }
+
+        Assert.False(first.IsPending);
+    }
+
+    [Fact]
     public void Older_batch_with_a_young_caller_does_not_hide_an_expired_one()
     {
         Submit(new NextRequest { Name = "a" });

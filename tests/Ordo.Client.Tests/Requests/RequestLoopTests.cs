@@ -142,6 +142,39 @@ public sealed class RequestLoopTests
     }
 
     [Fact]
+    public async Task Callers_with_suppressed_flow_do_not_see_the_values_of_each_other()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var mayConnect = new TaskCompletionSource();
+        harness.FakeMembers[0].BeforeUnaryCallHook = _ => mayConnect.Task;
+        var seen = Enumerable
+            .Range(0, 100)
+            .Select(_ => new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously))
+            .ToList();
+        foreach (var value in seen)
+        {
+            // This continuation has no context of its own, like that of an async method whose flow is suppressed.
+            var call = harness.Client.ExecuteAsync(
+                new NextRequest { Name = "orders" },
+                static _ => 0,
+                declaration: null,
+                CancellationToken.None
+            );
+            call.ConfigureAwait(false)
+                .GetAwaiter()
+                .UnsafeOnCompleted(() =>
+                {
+                    value.SetResult(CallerAsyncLocalValue.Value);
+                    CallerAsyncLocalValue.Value = "another caller";
+                });
+        }
+
+        mayConnect.SetResult();
+
+        Assert.All(await Task.WhenAll(seen.Select(value => value.Task)), Assert.Null);
+    }
+
+    [Fact]
     public async Task Concurrent_calls_survive_repeated_disconnects()
     {
         await using var harness = await ClientHarness.StartAsync(members: 2);

@@ -106,6 +106,45 @@ public sealed class WriteMachineTests : WriteMachineFixture
     }
 
     [Fact]
+    public void Rejected_write_in_doubt_survives_a_burst_that_it_does_not_hold_up()
+    {
+        Run(new NextRequest(), "ok");
+        var rejected = Submit(new NextRequest());
+        Answer(TakeFrame(), "outcome-unknown");
+        Tick();
+        Answer(TakeFrame(), "forbidden");
+        for (var key = 0; key < 5000; key++)
+        {
+            Submit(new NextRequest { Name = "other", IdempotencyKey = $"{key}" });
+        }
+
+        TakeFrame();
+        Tick();
+        Answer(TakeFrame(), "ok");
+
+        Assert.Equal("ok", rejected.Result);
+    }
+
+    [Fact]
+    public void Rejected_messages_in_doubt_do_not_fill_the_window_with_their_size()
+    {
+        Run(new NextRequest(), "ok");
+        var message = new Protocol.V1.NewMessage { Data = ByteString.CopyFrom(new byte[1_000_000]) };
+        for (var i = 0; i < 5; i++)
+        {
+            Submit(new PublishRequest { Messages = { message } });
+        }
+
+        foreach (var error in (string[])["outcome-unknown", "disk-space-low"])
+        {
+            Tick();
+            Enumerable.Range(0, 5).Select(_ => TakeFrame()).ToList().ForEach(frame => Answer(frame, error));
+        }
+
+        CompleteWritesWithoutDelay(1);
+    }
+
+    [Fact]
     public void Write_without_effect_takes_a_new_number_when_it_would_fill_the_window()
     {
         Run(new NextRequest(), "ok");

@@ -178,7 +178,9 @@ public sealed class SequenceContractTests : IAsyncLifetime
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name == OrdoClientTelemetry.Name,
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            // A span for publishing would add a header to the messages of concurrent tests.
+            Sample = (ref span) =>
+                span.Name == "ordo.next" ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
             ActivityStopped = activities.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);

@@ -61,14 +61,19 @@ internal sealed class CallerResultChecker
         return execution.Position;
     }
 
-    public void CheckRejection(SimulatedWrite write, OrdoErrorCode code)
+    public void CheckRejection(SimulatedWrite write, OrdoRejectedException rejection)
     {
+        var code = rejection.ErrorCode;
         var isExplained = code switch
         {
             // These two requests never reach the log.
             OrdoErrorCode.Invalid => write.IsInvalid,
             OrdoErrorCode.DiskSpaceLow => write.Request is PublishRequest,
-            _ => FindExecutions(write).Any(own => GetErrorCode(own.Execution.Result) == code),
+            _ => FindExecutions(write)
+                .Any(own =>
+                    GetErrorCode(own.Execution.Result) == code
+                    && GetStoredDocument(own.Execution.Result) == (rejection.Number, rejection.Date)
+                ),
         };
         if (!isExplained)
         {
@@ -180,6 +185,11 @@ internal sealed class CallerResultChecker
 
     private static DateTimeOffset? ToTime(long unixMs) =>
         unixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxUnixTimeMs));
+
+    private static (string? Number, DateOnly? Date) GetStoredDocument(in CommandResult result) =>
+        result is { Status: CommandStatus.IdempotencyKeyReused, Payload: IssuedIds { Template: { } template } ids }
+            ? (template.Format(ids.FirstId), template.DocumentDate)
+            : (null, null);
 
     /// <summary>Returns the error for each rejection that a <see cref="SessionClient"/> can get.</summary>
     private static OrdoErrorCode? GetErrorCode(in CommandResult result) =>

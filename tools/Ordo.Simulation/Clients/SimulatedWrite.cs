@@ -57,7 +57,7 @@ internal sealed class SimulatedWrite(
         }
         else if (Failure is OrdoRejectedException rejection)
         {
-            checker.CheckRejection(this, rejection.ErrorCode);
+            checker.CheckRejection(this, rejection);
         }
 
         world.AddFinalCheck(() => checker.CheckEffectCount(this));
