@@ -16,6 +16,9 @@ internal sealed partial class WriteInvoker
 {
     private const int MaxWaitingCallers = 1_000_000;
 
+    /// <summary>Resuming more callers takes longer than a round trip, so the stream does not wait for them.</summary>
+    private const int MaxCallersBeforeSending = 1024;
+
     private readonly Lock _lock = new();
     private readonly Batcher _batcher;
     private readonly WriteMachine<MemberConnection> _machine;
@@ -206,7 +209,8 @@ internal sealed partial class WriteInvoker
                 mustStartSending = StartLoops();
 
                 // Many of these callers will call again at once. If the loop runs after them, they share their batches.
-                sendsAfterResuming = effects.EndedCallers.Count > 1 && !_isSendLoopRunning;
+                sendsAfterResuming =
+                    effects.EndedCallers.Count is > 1 and <= MaxCallersBeforeSending && !_isSendLoopRunning;
                 _isSendLoopRunning |= sendsAfterResuming;
             }
 
