@@ -7,13 +7,16 @@ namespace Ordo.Client.Requests;
 // add it to a list, which the driver resumes later.
 internal sealed partial class Batch
 {
+    /// <summary>The span of a batch links to each traced caller. OpenTelemetry keeps 128 links by default.</summary>
+    private const int MaxTracedCallers = 128;
+
     /// <summary>
     /// The callers in the order of their shares, and thus of their deadlines. One that has left keeps its place until
     /// <see cref="Seal"/> builds a new request.
     /// </summary>
     private readonly List<WaitingCaller> _callers = new(capacity: 1);
     private int _firstWaitingIndex;
-    private bool _hasTracedCaller;
+    private int _tracedCallerCount;
 
     /// <summary>No caller times out before this time.</summary>
     private TimeSpan _minDeadline;
@@ -56,10 +59,12 @@ internal sealed partial class Batch
     public bool TryAdd(WaitingCaller caller)
     {
         // A batch keeps the callers that have left until it is sent. In an outage, it must therefore come to an end.
-        if (
-            _firstWaitingIndex > 0
-            || BatchCodec.TryJoin(Request, _callers.Count, RequestBytes, caller.Request) is not { } addedBytes
-        )
+        if (_firstWaitingIndex > 0 || _tracedCallerCount == MaxTracedCallers)
+        {
+            return false;
+        }
+
+        if (BatchCodec.TryJoin(Request, _callers.Count, RequestBytes, caller.Request) is not { } addedBytes)
         {
             return false;
         }
@@ -91,11 +96,11 @@ internal sealed partial class Batch
         Request = BatchCodec.Merge(_callers);
         Nonce = nonce;
         Spans = null;
-        for (var i = 0; _hasTracedCaller && i < _callers.Count; i++)
+        for (var i = 0; _tracedCallerCount > 0 && i < _callers.Count; i++)
         {
             if (_callers[i].Span is { } span)
             {
-                (Spans ??= new(_callers.Count - i)).Add(span);
+                (Spans ??= new(_tracedCallerCount)).Add(span);
             }
         }
     }
@@ -231,7 +236,7 @@ internal sealed partial class Batch
     {
         caller.Batch = this;
         _callers.Add(caller);
-        _hasTracedCaller |= caller.Span is not null;
+        _tracedCallerCount += caller.Span is null ? 0 : 1;
         WaitingCount++;
     }
 

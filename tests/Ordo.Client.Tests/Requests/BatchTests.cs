@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
@@ -74,6 +75,17 @@ public sealed class BatchTests : WriteMachineFixture
         }
 
         Assert.Equal(expected.Split(','), Describe(TakeFrame()));
+    }
+
+    [Fact]
+    public void Batch_has_no_more_traced_callers_than_a_span_has_links()
+    {
+        using var span = new Activity("request");
+        span.ActivityTraceFlags = ActivityTraceFlags.Recorded;
+        span.Start();
+        SubmitPlain(200);
+
+        Assert.Equal(["128 IDs", "72 IDs"], Describe(TakeFrame()));
     }
 
     [Fact]

@@ -101,6 +101,19 @@ public sealed class DistributedTracingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Member_traces_a_document_number_like_an_ID()
+    {
+        await using var client = CreateClient(memberId: 1);
+        var invoices = client.GetSequence("invoices");
+        await invoices.CreateAsync(new SequenceOptions { Format = "INV-{id}" }, TestContext.Current.CancellationToken);
+        _rootActivity.Start();
+
+        await invoices.NextNumberAsync(new DateOnly(2026, 12, 31), cancellationToken: CancellationToken.None);
+
+        Assert.Single(FindSpans("ordo.next", ActivityKind.Server));
+    }
+
+    [Fact]
     public async Task Each_merged_message_carries_the_span_that_has_published_it()
     {
         await using var client = CreateClient(memberId: 1);

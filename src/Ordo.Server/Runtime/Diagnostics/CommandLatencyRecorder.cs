@@ -18,7 +18,7 @@ internal sealed class CommandLatencyRecorder(
     public static string GetOperationName(Command command, int requestIndex) =>
         (command is BatchCommand batch ? batch.Items[requestIndex].Command : command) switch
         {
-            NextIdsCommand or NextGroupCommand { Requests: [NextIdsCommand, ..] } => "next",
+            NextIdsCommand or IssueNumbersCommand or NextGroupCommand => "next",
             PublishCommand => "publish",
             RenewLeasesCommand => "keepalive",
             AcquireLockCommand => "acquire",
