@@ -60,7 +60,7 @@ class BaseClient:
         return state
 
     def _create_state(self, cluster_id: str | None) -> "ClientState":
-        return ClientState(Invoker(self._settings, self._runtime_type(self._settings.get_ssl_context), cluster_id))
+        return ClientState(Invoker(self._settings, self._runtime_type(), cluster_id))
 
     async def _close(self) -> None:
         state = self._state

@@ -1,13 +1,15 @@
 """Makes one attempt at a request, and classifies its failure."""
 
+import json
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from urllib.parse import urlencode
 
-import httpx
-
+from . import _wire
+from ._connection import Check, StallTimer
 from ._models import Json, LockFence
-from ._runtime import Check, Runtime
+from ._pool import ConnectionPool
+from ._wire import NetworkError, Response
 
 
 @dataclass
@@ -36,38 +38,29 @@ class AttemptError(Exception):
 
 
 async def send(
-    runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float, check: Check | None
+    pool: ConnectionPool, address: str, request: Request, headers: dict[str, str], timeout: float, check: Check | None
 ) -> Json:
     """Returns the body of a successful response, or raises AttemptError."""
-    # httpx mistakes the TimeoutError of a signal handler for its own, can deadlock after an interrupt, and can swallow
-    # a cancellation while it connects.
-    return await runtime.isolate(_exchange(runtime, origin, request, headers, timeout), check)
-
-
-async def _exchange(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
-    query = {name: value for name, value in request.query.items() if value is not None}
-    query["int64"] = "number"  # Python reads every integer exactly, so a large one need not be a string.
-    if request.wait > 0:
-        query["wait"] = format_duration(request.wait)
-    body = dict(request.body)
-    if request.fence is not None:
-        body["fence"] = {"lockName": request.fence.lock_name, "token": request.fence.token}
-    message = httpx.Request(
-        request.method,
-        f"{origin}/v1/{request.path}?{urlencode(query)}",
-        headers=headers,
-        json=body or None,
-        extensions={"timeout": {"connect": timeout, "write": timeout, "read": timeout + request.wait}},
-    )
-
+    message = _format(address, request, headers)
+    timer = StallTimer(timeout, check)
     try:
-        response = await runtime.send(message)
-    except (httpx.ConnectError, httpx.ConnectTimeout) as error:
-        raise AttemptError("unavailable", _describe(error)) from error
-    except (httpx.RequestError, OSError) as error:
+        connection = await pool.acquire(address, timer)
+    except NetworkError as error:
+        raise AttemptError("unavailable", f"{error}.") from error
+
+    is_reusable = False
+    try:
+        response = await connection.exchange(message, request.wait, timer)
+        is_reusable = response.keeps_connection
+    except NetworkError as error:
         # If a NAT has forgotten this connection, each of the other idle ones would also take an attempt to fail.
-        runtime.close_idle_connections()
-        raise AttemptError("outcome-unknown", _describe(error)) from error
+        pool.close_idle_connections()
+        raise AttemptError("outcome-unknown", f"{error}.") from error
+    finally:
+        if is_reusable:
+            pool.release(address, connection)
+        else:
+            connection.close()
     return _parse(response)
 
 
@@ -75,25 +68,35 @@ def format_duration(seconds: float) -> str:
     return f"{seconds:.3f}s"
 
 
-def _parse(response: httpx.Response) -> Json:
-    if response.status_code == httpx.codes.NO_CONTENT:
+def _format(address: str, request: Request, headers: dict[str, str]) -> bytes:
+    # Python reads every integer exactly, so a large one need not be a string.
+    target = f"/v1/{request.path}?int64=number"
+    query = {name: value for name, value in request.query.items() if value is not None}
+    if request.wait > 0:
+        query["wait"] = format_duration(request.wait)
+    if query:
+        target += f"&{urlencode(query)}"
+
+    body = dict(request.body)
+    if request.fence is not None:
+        body["fence"] = {"lockName": request.fence.lock_name, "token": request.fence.token}
+    headers = {"Host": address, **headers}
+    if body:
+        headers["Content-Type"] = "application/json"
+    return _wire.format_request(request.method, target, headers, json.dumps(body).encode() if body else b"")
+
+
+def _parse(response: Response) -> Json:
+    if response.status == 204:
         return {}
+    text = response.body.decode(errors="replace")
     try:
-        body = response.json()
-    except ValueError:
+        body = json.loads(text)
+    except json.JSONDecodeError:
         body = None
-    if isinstance(body, dict) and response.is_success:
+    if isinstance(body, dict) and response.status < 300:
         return body
     if isinstance(body, dict) and {"kind", "detail", "code"} <= body.keys():
         raise AttemptError(body["kind"], body["detail"], body["code"], body)
     # A proxy can report an error after it has forwarded the request.
-    raise AttemptError(
-        "outcome-unknown", f"Unexpected response {response.status_code}: {response.text.strip()[:100]!r}"
-    )
-
-
-def _describe(error: Exception) -> str:
-    description = f"{type(error).__name__} {error}".rstrip(". ")
-    if "CERTIFICATE_VERIFY_FAILED" in description:
-        return f"{description}. Check the host name and ca_certificate."
-    return f"{description}."
+    raise AttemptError("outcome-unknown", f"Unexpected response {response.status}: {text.strip()[:100]!r}")

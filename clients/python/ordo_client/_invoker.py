@@ -83,7 +83,7 @@ class Invoker:
                 async with self._cleanups.admit() as deadline:
                     await self.send(request, deadline)
 
-        await self.runtime.shield(try_send())
+        await self.runtime.shield(try_send)
 
     async def send(
         self,
@@ -143,6 +143,7 @@ class Invoker:
             if session is not None and session.is_idle and not session.has_ended:
                 await self.clean_up(Request("DELETE", f"sessions/{session.id}"))
         finally:
+            self.members.pool.close()
             await self.runtime.close()
 
     def _refresh_token(self, previous: str | None) -> str | None:

@@ -8,6 +8,7 @@ from . import _http
 from ._errors import OrdoRejectedError
 from ._http import AttemptError, Request
 from ._models import Json
+from ._pool import ConnectionPool
 from ._runtime import Runtime
 from ._settings import Settings, parse_address
 from ._silence import INQUIRY_TIMEOUT, SilenceDetector
@@ -29,6 +30,7 @@ class Members:
         self._check_deadline = 0.0
         self._reported_ids: dict[str, str | None] = {}
         """The results of the check of the endpoints. An endpoint that has failed has None."""
+        self.pool = ConnectionPool(runtime, settings.get_ssl_context)
         self.cluster_id = cluster_id
         self.addresses = list(dict.fromkeys(settings.addresses))
         """All calls use the first address. One that fails moves to the end. If threads race, either list will do."""
@@ -44,7 +46,7 @@ class Members:
         if member_id is not None and len(endpoints) > 1:
             due_at = monotonic() + request.wait
             check = functools.partial(self._silence.check, member_id, due_at, endpoints - {address}, headers)
-        return await _http.send(self._runtime, f"{self._settings.scheme}://{address}", request, headers, timeout, check)
+        return await _http.send(self.pool, address, request, headers, timeout, check)
 
     async def probe(self, address: str, headers: dict[str, str], timeout: float) -> str | None:
         """Reads the cluster's status, unless the member is known to work. Returns why it accepts no writes, or None.
@@ -82,8 +84,7 @@ class Members:
         self.addresses = sorted(self.addresses, key=lambda address: address == failed_address)
 
     async def _read_status(self, endpoint: str, headers: dict[str, str]) -> Json:
-        origin = f"{self._settings.scheme}://{endpoint}"
-        status = await _http.send(self._runtime, origin, GET_CLUSTER, headers, INQUIRY_TIMEOUT, check=None)
+        status = await _http.send(self.pool, endpoint, GET_CLUSTER, headers, INQUIRY_TIMEOUT, check=None)
         return status if status.get("id") == str(self.cluster_id).lower() else {}
 
     async def _check_other_endpoints(self, address: str, cluster_id: str, headers: dict[str, str]) -> None:

@@ -12,8 +12,6 @@ import re
 import ssl
 from collections.abc import Callable
 
-import httpx
-
 from . import _arguments as check
 
 FilePath = str | os.PathLike[str]
@@ -60,9 +58,9 @@ class Settings:
         self._ssl_context = self._create_ssl_context()
         self.addresses = [self._check_endpoint(position, text) for position, text in enumerate(endpoints, 1)]
 
-    def get_ssl_context(self) -> ssl.SSLContext:
+    def get_ssl_context(self) -> ssl.SSLContext | None:
         # gevent replaces the class, and cannot use an earlier context. With --preload, Gunicorn does so after the fork.
-        if not isinstance(self._ssl_context, ssl.SSLContext):
+        if self._ssl_context is not None and not isinstance(self._ssl_context, ssl.SSLContext):
             self._ssl_context = self._create_ssl_context()
         return self._ssl_context
 
@@ -78,11 +76,8 @@ class Settings:
         """Returns whether the client may connect to a configured or discovered address."""
         return self._token is None or self.scheme == "https" or self._allow_insecure_token or _is_loopback(address)
 
-    def _create_ssl_context(self) -> ssl.SSLContext:
-        if self.scheme == "http":
-            # Without a context, httpx would load its CAs for each connection, even one that does not use TLS.
-            return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        return _load_certificates(*self._tls_files)
+    def _create_ssl_context(self) -> ssl.SSLContext | None:
+        return None if self.scheme == "http" else _load_certificates(*self._tls_files)
 
     def _check_endpoint(self, position: int, endpoint: str) -> str:
         address = parse_address(endpoint)
@@ -132,12 +127,15 @@ def parse_address(endpoint: str) -> str | None:
     match = ENDPOINT.fullmatch(endpoint)
     if match is None or not 0 < int(match["port"]) <= 65535:
         return None
-    address = f"{match['host'].lower()}:{int(match['port'])}"
+    host = match["host"].lower()
     try:
-        httpx.URL(f"http://{address}").host.encode("idna")
-    except (httpx.InvalidURL, ValueError):
+        if host.startswith("["):
+            ipaddress.IPv6Address(host[1:-1])
+        else:
+            host.encode("idna")
+    except ValueError:
         return None
-    return address
+    return f"{host}:{int(match['port'])}"
 
 
 def _load_certificates(ca: FilePath | None, certificate: FilePath | None, key: FilePath | None) -> ssl.SSLContext:

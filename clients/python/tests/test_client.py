@@ -5,6 +5,7 @@ import contextlib
 import copy
 import datetime
 import enum
+import errno
 import gc
 import http.server
 import itertools
@@ -39,6 +40,7 @@ from ordo_client._http import AttemptError
 from ordo_client._runtime import run_blocking
 from ordo_client._session import WINDOW_SIZE, Session
 from ordo_client._silence import SilenceDetector, has_cluster_left
+from ordo_client._wire import NetworkError, Response, ResponseReader
 
 URL = os.environ["ORDO_URL"]
 TIMEOUT = 120
@@ -165,6 +167,40 @@ class ArgumentTests(unittest.TestCase):
             self.assertRaisesRegex(TypeError, "cannot decorate", client.lock("a"), asyncio.sleep)
 
 
+class WireTests(unittest.TestCase):
+    def read(self, data: bytes, piece_size: int) -> Response | None:
+        reader = ResponseReader()
+        pieces = [data[start : start + piece_size] for start in range(0, len(data), piece_size)]
+        return next(filter(None, map(reader.feed, [*pieces, b""])))
+
+    def test_response_is_read_from_pieces_of_any_size_and_only_if_it_is_whole(self) -> None:
+        chunks = b"1;a=b\r\na\r\nA\r\n0123456789\r\n0\r\nTrailer: 1\r\n\r\n"
+        for data, expected in [
+            (b"HTTP/1.1 200 OK\r\ncontent-LENGTH:  2\r\n\r\nab", Response(200, b"ab", True)),
+            (b"HTTP/1.1 200\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks, Response(200, b"a0123456789", True)),
+            (b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n", Response(204, b"", True)),
+            (b"HTTP/1.1 503 \r\nConnection: Close\r\nContent-Length: 0\r\n\r\n", Response(503, b"", False)),
+        ]:
+            for size in range(1, len(data)):
+                self.assertEqual(expected, self.read(data, size))
+                self.assertRaises(NetworkError, self.read, data[:size], size)
+
+    def test_connection_ends_after_a_body_without_a_length_or_with_surplus_data(self) -> None:
+        for data in [b"HTTP/1.0 200 OK\r\n\r\nab", b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nabc"]:
+            self.assertEqual(Response(200, b"ab", False), self.read(data, 100))
+
+    def test_malformed_response_is_an_error(self) -> None:
+        for rest in [
+            b"Content-Length: -1\r\n\r\n",
+            b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab",
+            b"Transfer-Encoding: gzip\r\n\r\n0\r\n\r\n",
+            b"Transfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0\r\n\r\n",
+            bytes(100_000),
+        ]:
+            self.assertRaises(NetworkError, ResponseReader().feed, b"HTTP/1.1 200 OK\r\n" + rest)
+        self.assertRaises(NetworkError, ResponseReader().feed, b"SSH-2.0\r\n\r\n")
+
+
 class RetryTests(unittest.TestCase):
     def test_errors_keep_their_meaning_in_another_process(self) -> None:
         for error in [OrdoRejectedError("a", "lock-held"), OrdoUnavailableError("b"), OrdoOutcomeUnknownError("c")]:
@@ -264,6 +300,42 @@ class FakeMemberTests(unittest.TestCase):
         for method, error_type in itertools.product(["POST", "DELETE"], [TimeoutError, OSError, LookupError]):
             with self.assertRaisesRegex(error_type, "time limit"), self.client.lock("a", ttl=3600):
                 pass
+
+    def test_error_of_a_signal_handler_is_no_network_error_even_with_an_errno(self) -> None:
+        def raise_error(*arguments: object) -> None:
+            if not handled.is_set():
+                handled.set()
+                raise OSError(errno.ETIMEDOUT, "time limit")
+
+        def interrupt(request: FakeMemberHandler) -> None:
+            while not handled.wait(0.01):
+                signal.pthread_kill(main_thread, signal.SIGUSR1)
+
+        handled, main_thread = threading.Event(), threading.get_ident()
+        signal.signal(signal.SIGUSR1, raise_error)
+        self.member.on_request = interrupt
+        gc.disable()  # A finalizer would swallow the exception.
+        self.addCleanup(gc.enable)
+        self.assertRaisesRegex(TimeoutError, "time limit", self.client.next_id, "a")
+
+    def test_calls_of_one_thread_share_a_connection_and_start_no_thread(self) -> None:
+        connections: set[FakeMemberHandler] = set()
+        self.member.on_request = connections.add
+        with mock.patch.object(self.client._current.invoker.runtime, "spawn") as spawn:
+            self.client.next_id("a")
+            self.client.publish("a", "", idempotency_key="b")
+            self.client.close()
+        self.assertEqual((1, 0), (len(connections), spawn.call_count))
+
+    def test_host_name_is_resolved(self) -> None:
+        address = f"localhost:{self.member.server_port}"
+
+        async def request_id() -> int:
+            async with AsyncOrdoClient(address, timeout=TIMEOUT) as client:
+                return await client.next_id("a")
+
+        with OrdoClient(address, timeout=TIMEOUT) as client:
+            self.assertEqual([1, 1], [client.next_id("a"), asyncio.run(request_id())])
 
     def test_exception_of_a_token_function_passes_through_a_release(self) -> None:
         get_token = mock.Mock(return_value="a")
