@@ -86,6 +86,19 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
         TimeSpan? timeout = null
     )
     {
+        var result = await SubmitForAnyResultAsync(command, session, timeout);
+        return result.IsError || result.Value.Status == CommandStatus.Ok
+            ? result
+            : CommandErrors.FromResult(result.Value, command);
+    }
+
+    /// <summary>Works like <see cref="SubmitAsync"/>, but returns the state machine's rejection as a result.</summary>
+    public async ValueTask<OperationResult<CommandResult>> SubmitForAnyResultAsync(
+        Command command,
+        SessionRequest? session,
+        TimeSpan? timeout = null
+    )
+    {
         if (command is PublishCommand)
         {
             await Member.DelayMessagesAsync();
@@ -102,12 +115,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
         }
 
         var (result, failure, _) = await completion.Task;
-        if (failure is not null)
-        {
-            return OperationError.From(failure.Value);
-        }
-
-        return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
+        return failure is null ? result : OperationError.From(failure.Value);
     }
 
     /// <summary>

@@ -46,7 +46,7 @@ public sealed class GrpcContractTests
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal(
-            ["CreateSession", "DeleteSession", "AcknowledgeResponses", "Execute <>"],
+            ["CreateSession", "DeleteSession", "AcknowledgeResponses", "NextGroup", "Execute <>"],
             SessionsReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal("ordo.v1", SequencesReflection.Descriptor.Package);

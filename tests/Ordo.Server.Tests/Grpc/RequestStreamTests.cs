@@ -144,6 +144,33 @@ public sealed class RequestStreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Unary_call_has_a_result_for_each_request_of_a_group()
+    {
+        using var channel = _member.CreateGrpcChannel();
+        var group = KeyedGroup("+++").NextGroup;
+        group.Name = "a";
+
+        var reply = await new SessionService.SessionServiceClient(channel).NextGroupAsync(
+            group,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal([1L, 2L, 3L], reply.Results.Select(result => result.Next.First));
+    }
+
+    [Fact]
+    public async Task Group_with_a_field_of_the_unary_call_is_rejected()
+    {
+        RequestItem[] groups = [KeyedGroup("++"), KeyedGroup("++")];
+        groups[0].NextGroup.Name = "b";
+        groups[1].NextGroup.Session = new();
+
+        var replies = await ExecuteAsync(groups);
+
+        Assert.Equal(["invalid", "invalid"], replies.Select(reply => reply.Problem?.Code));
+    }
+
+    [Fact]
     public async Task Invalid_and_forbidden_requests_do_not_affect_their_neighbors()
     {
         var admin = await CreateUserAndGetAuthHeaderAsync(_member.Api, "root", "admin");

@@ -14,8 +14,9 @@ public sealed class ClientCoverageTests
     {
         // The client renews all of its leases with one request.
         ["LeaseService.KeepAlive"] = "LeaseService.BatchKeepAlive",
-        // The client sends a release as an item of its request stream.
+        // The client sends a release and a group as items of its request stream.
         ["LockService.ReleaseLock"] = "SessionService.Execute",
+        ["SessionService.NextGroup"] = "SessionService.Execute",
         // Only the CLI and the console need reports, files of numbers and this preview.
         ["AuditService.ListAuditRecords"] = "TopicService.ReadMessages",
         ["RegisterService.CheckNumbers"] = "RegisterService.ListEntries",

@@ -18,6 +18,8 @@ internal static class SessionOperations
         SessionTranslation.AcknowledgeResponses
     );
 
+    public static readonly NextGroupOperation NextGroup = new();
+
     /// <summary>Any user may open the stream. Each request needs the same permission as in a separate call.</summary>
     public static readonly DuplexOperation<ExecuteRequest, ExecuteResponse> Execute = new(Permission.None)
     {

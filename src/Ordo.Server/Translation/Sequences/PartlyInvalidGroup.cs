@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
 
-/// <summary>A well-formed group with invalid requests. Each fails alone, and the others are executed.</summary>
+/// <summary>A well-formed group that may have invalid requests. Each fails alone, and the others run.</summary>
 /// <remarks>
 /// Validation depends only on the request. A retry therefore submits the same command, and gets the stored result.
 /// </remarks>
@@ -38,7 +38,7 @@ internal sealed class PartlyInvalidGroup
     /// <summary>The command for the valid requests, or null if there are none.</summary>
     public Command? Command { get; }
 
-    /// <summary>Divides a group that has failed validation. Returns null if it is malformed as a whole.</summary>
+    /// <summary>Separates the invalid requests. Returns null if the group is malformed as a whole.</summary>
     public static PartlyInvalidGroup? TryCreate(NextGroupRequest group) => IsWellFormed(group) ? new(group) : null;
 
     /// <summary>Creates the reply of a group that has no <see cref="Command"/>.</summary>
@@ -57,7 +57,8 @@ internal sealed class PartlyInvalidGroup
         };
 
     private static bool IsWellFormed(NextGroupRequest group) =>
-        group.Requests is { Count: >= 2 and <= NextGroupCommand.MaxRequests } and [var first, ..]
+        group is { Name: "", Session: null }
+        && group.Requests is { Count: >= 2 and <= NextGroupCommand.MaxRequests } and [var first, ..]
         && group.Requests.All(request =>
             request is { Session: null, Fence: null } and ({ HasCount: false } or { Count: 1 })
             && request.Name == first.Name

@@ -116,6 +116,12 @@ internal static class SequenceTranslation
 
     private static string? ValidateGroup(NextGroupRequest group)
     {
+        if (group is not { Name: "", Session: null })
+        {
+            return "A group on the stream cannot have a name or a session of its own. Set the name in each request, "
+                + "and the session_id of the ExecuteRequest.";
+        }
+
         for (var i = 0; i < group.Requests.Count; i++)
         {
             var request = group.Requests[i];

@@ -133,6 +133,11 @@ async Task CallSessionsAsync()
         Assert.Equal(1, (await api.NextAsync("once", null, null, session.Id, 1, 1, new())).First);
     }
 
+    var group = new NextGroupBody { Requests = [new() { IdempotencyKey = "a" }, new() { IdempotencyKey = "a b" }] };
+    var results = (await api.NextGroupAsync("once", session.Id, 2, 1, group)).Results;
+    Assert.Equal(2, results.First().Next.First);
+    Assert.Equal("invalid", results.Last().Problem.Code);
+
     await api.AcknowledgeResponsesAsync(session.Id, new() { LowestPending = 2 });
     await api.DeleteSessionAsync(session.Id);
 }
