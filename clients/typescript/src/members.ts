@@ -79,7 +79,7 @@ export class Members {
     if (memberId === undefined || endpoints.size === 1) return undefined;
     endpoints.delete(address);
     const dueAt = performance.now() + (request.waitMs ?? 0);
-    return () => this.silence.check(memberId, dueAt, [...endpoints], headers);
+    return () => this.silence.check(address, memberId, dueAt, [...endpoints], headers);
   }
 
   private async readStatus(endpoint: string, headers: Headers): Promise<ClusterResponse> {

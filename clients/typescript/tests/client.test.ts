@@ -389,6 +389,20 @@ test('a write waits for a silent member that the cluster has not left', async (c
   assert.equal(await client.nextId('a', { idempotencyKey: 'b' }), 1n);
 });
 
+test('a write leaves a frozen follower before the cluster notices it', async (context) => {
+  let isFrozen = false;
+  const follower = await listen(context, ({ method }, response) => {
+    isFrozen ||= method === 'POST';
+    if (!isFrozen) response.end(JSON.stringify({ ...healthyCluster, responder: 1 }));
+  });
+  const status = { ...healthyCluster, responder: 2, leader: 2, term: '9', members: [{ id: 1, term: '9' }] };
+  const leader = await listen(context, (_, response) => response.end(JSON.stringify({ ...status, first: '2' })));
+  const options = { timeoutMs, stallTimeoutMs: 2 * timeoutMs, clusterId: healthyCluster.id };
+  await using client = new OrdoClient(`${follower},${leader}`, options);
+
+  assert.equal(await client.nextId('a', { idempotencyKey: 'b' }), 2n);
+});
+
 test('successful reads do not keep writes at a member with a full disk', async (context) => {
   const serveOnlyReads: Listener = async ({ method }, response) => {
     if (method === 'GET') return response.end('{"entries":[]}');
