@@ -1,6 +1,6 @@
 import { OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError } from './errors.js';
 import { storedRejections } from './session.js';
-import type { AttemptError } from './transport.js';
+import { AttemptError } from './transport.js';
 
 /**
  * Why a request is safe to send again. The caller of a harmless request does not need to know whether an attempt took
@@ -8,45 +8,83 @@ import type { AttemptError } from './transport.js';
  */
 export type Retry = 'harmless' | 'by-key' | 'in-session';
 
+const sessionLosses = ['session-not-found', 'response-discarded'];
+
 /** The session has ended, or a copy of this process uses it. No attempt of the request is ever executed in it. */
 export class SessionLostError extends Error {}
 
 /** The failed attempts of one request, and what they prove about its outcome. */
 export class Attempts {
-  private mayHaveTakenEffect = false;
+  /** Whether a member has answered that it does not have the request's route. */
+  hasMetMissingRoute = false;
+  /** The attempts to create the request's session. They explain a timeout before the first attempt of its own. */
+  sessionCreation: Attempts | undefined;
+  /** Whether a failed attempt may have taken effect. */
+  private isInDoubt = false;
+  /** Whether the latest attempt was sent, and has not failed. */
+  private hasLiveAttempt = false;
   private readonly latest = new Map<string, AttemptError>();
 
   constructor(private readonly retry: Retry) {}
+
+  get mayHaveTakenEffect(): boolean {
+    return this.isInDoubt || this.hasLiveAttempt;
+  }
+
+  /** Awaits the response to an attempt, which may take effect in the meantime. */
+  async track<T>(response: Promise<T>): Promise<T> {
+    this.hasLiveAttempt = this.retry !== 'harmless';
+    try {
+      return await response;
+    } catch (failure) {
+      this.isInDoubt ||= this.hasLiveAttempt && !provesNoEffect(failure);
+      this.hasLiveAttempt = false;
+      throw failure;
+    }
+  }
 
   /** Returns the error that ends the request, or undefined if another attempt may succeed. */
   record(address: string, failure: AttemptError, wasSent: boolean, addresses: string[]): Error | undefined {
     this.latest.set(address, failure);
     // The session has stored another request under this number, so it has not executed an earlier attempt either.
-    if (failure.code === 'request-number-reused') return new SessionLostError();
-    if (this.retry === 'in-session' && ['session-not-found', 'response-discarded'].includes(failure.code)) {
+    if (failure.code === 'request-number-reused') {
+      this.isInDoubt = false;
+      return new SessionLostError();
+    }
+    if (this.retry === 'in-session' && sessionLosses.includes(failure.code)) {
       return this.mayHaveTakenEffect ? outcomeUnknown(failure.message) : new SessionLostError();
     }
-    if (failure.kind !== 'rejected') {
-      this.mayHaveTakenEffect ||= wasSent && failure.kind !== 'unavailable' && this.retry !== 'harmless';
-      return undefined;
-    }
-    if (failure.code === 'response-quota-exceeded') return undefined;
+    if (failure.kind !== 'rejected' || failure.code === 'response-quota-exceeded') return undefined;
+    this.hasMetMissingRoute ||= failure.isMissingRoute;
+    // Only a newer member can tell what has become of the earlier attempt.
+    if (failure.isMissingRoute && this.mayHaveTakenEffect) return undefined;
     const isInOtherCluster = (other: string) => this.latest.get(other)?.code === 'cluster-mismatch';
     if (isInOtherCluster(address) && !addresses.every(isInOtherCluster)) return undefined;
 
-    const appliesToAllAttempts = wasSent && this.retry === 'in-session' && storedRejections.has(failure.code);
-    return this.mayHaveTakenEffect && !appliesToAllAttempts
+    const isStored = wasSent && this.retry === 'in-session' && storedRejections.has(failure.code);
+    if (isStored) this.isInDoubt = false;
+    return this.toError(failure, isStored);
+  }
+
+  /** Returns the caller's error for a failure that is final. */
+  toError(failure: AttemptError, appliesToAllAttempts: boolean): Error {
+    if (failure.kind !== 'rejected') return outcomeUnknown(failure.message);
+    return this.isInDoubt && !appliesToAllAttempts
       ? outcomeUnknown(`Its retry was rejected. ${failure.message}`)
       : Object.assign(new OrdoRejectedError(failure.message, failure.code), failure.storedDocument);
   }
 
   throwIfAborted(signal?: AbortSignal): void {
-    if (signal?.aborted) {
-      throw this.mayHaveTakenEffect ? outcomeUnknown('The call was aborted.', { cause: signal.reason }) : signal.reason;
-    }
+    if (signal?.aborted) throw this.toAbortError(signal);
+  }
+
+  toAbortError(signal: AbortSignal): unknown {
+    return this.mayHaveTakenEffect ? outcomeUnknown('The call was aborted.', { cause: signal.reason }) : signal.reason;
   }
 
   toTimeoutError(): Error {
+    if (this.latest.size === 0 && !this.mayHaveTakenEffect && this.sessionCreation)
+      return this.sessionCreation.toTimeoutError();
     const reasons = [...this.latest].map(([address, failure]) => `${address}: ${failure.message}`);
     const detail = ['No member returned a result in time.', ...reasons].join(' ');
     if (this.mayHaveTakenEffect) return outcomeUnknown(detail);
@@ -55,6 +93,11 @@ export class Attempts {
     const isMismatch = responses.length > 0 && responses.every(({ code }) => code === 'cluster-mismatch');
     return isMismatch ? new OrdoRejectedError(detail, 'cluster-mismatch') : new OrdoUnavailableError(detail);
   }
+}
+
+function provesNoEffect(failure: unknown): boolean {
+  if (!(failure instanceof AttemptError)) return false;
+  return failure.kind === 'rejected' || failure.kind === 'unavailable' || sessionLosses.includes(failure.code);
 }
 
 function outcomeUnknown(detail: string, options?: ErrorOptions): Error {

@@ -1,4 +1,5 @@
 import * as check from './arguments.js';
+import { Batcher } from './batcher.js';
 import { Invoker } from './invoker.js';
 import { Leases } from './leases.js';
 import { LockAcquirer } from './locks.js';
@@ -34,11 +35,14 @@ const topicReadChecks = { ...callChecks, mustExist: check.boolean };
 /**
  * A client of an Ordo cluster. Share one in the whole process.
  *
+ * Concurrent calls for one sequence or topic share requests, but each has its own result, timeout and signal.
+ *
  * A call fails over to other members, and takes effect at most once. It throws a subclass of `OrdoError` if it fails,
  * and `TypeError` or `RangeError` for an invalid argument. Names have 1 to 200 letters, digits, `.`, `_`, `:` or `-`.
  */
 export class OrdoClient implements AsyncDisposable {
   readonly #invoker: Invoker;
+  readonly #batcher: Batcher;
   readonly #leases: Leases;
 
   /**
@@ -49,6 +53,7 @@ export class OrdoClient implements AsyncDisposable {
    */
   constructor(connectionString: string, options: ClientOptions = {}) {
     this.#invoker = new Invoker(new Settings(connectionString, options));
+    this.#batcher = new Batcher(this.#invoker);
     this.#leases = new Leases(this.#invoker);
   }
 
@@ -110,7 +115,11 @@ export class OrdoClient implements AsyncDisposable {
     check.number('number', number);
     check.reason('reason', reason);
     check.options(options, writeChecks);
-    await this.#write(`sequences/${sequence}/void`, options, { number, reason });
+    const path = `sequences/${sequence}/void`;
+    await this.#invoker.call(
+      { method: 'POST', path, body: { number, reason }, ...pickWriteOptions(options) },
+      'in-session',
+    );
   }
 
   /** Yields the entries of a register. It reads 1,000 at a time, so a later entry can reflect a later state. */
@@ -213,11 +222,14 @@ export class OrdoClient implements AsyncDisposable {
     return this.close();
   }
 
-  #write<T>(path: string, options: IdempotentWriteOptions, fields?: object): Promise<T> {
-    const { idempotencyKey, mustExist, fence, signal } = options;
-    return this.#invoker.call<T>(
-      { method: 'POST', path, body: { idempotencyKey, mustExist, ...fields }, fence, signal },
-      idempotencyKey === undefined ? 'in-session' : 'by-key',
-    );
+  #write<T extends RangeResponse>(path: string, options: IdempotentWriteOptions, fields?: object): Promise<T> {
+    const { idempotencyKey, mustExist } = options;
+    const body = { idempotencyKey, mustExist, ...fields };
+    return this.#batcher.write({ method: 'POST', path, body, ...pickWriteOptions(options) }) as Promise<T>;
   }
+}
+
+/** Copies the fence, so that a later change of the caller's object cannot affect the other callers of a batch. */
+function pickWriteOptions({ fence, signal }: WriteOptions): WriteOptions {
+  return { fence: fence && { lockName: fence.lockName, token: fence.token }, signal };
 }

@@ -46,6 +46,14 @@ export function isRejection(error: unknown, ...codes: string[]): boolean {
   return error instanceof OrdoRejectedError && codes.includes(error.code);
 }
 
+/** Returns an equal error for another caller, which may change its own. Errors of the application are not copied. */
+export function copyError(error: unknown): unknown {
+  if (!(error instanceof OrdoError)) return error;
+  const detail = error.message.slice(`${error.code}: `.length);
+  if (error instanceof OrdoRejectedError) return Object.assign(new OrdoRejectedError(detail, error.code), error);
+  return error instanceof OrdoUnavailableError ? new OrdoUnavailableError(detail) : new OrdoOutcomeUnknownError(detail);
+}
+
 /** Reports a failure that the client keeps retrying, so that no caller would ever see it. */
 export function warn(message: string, cause: unknown): void {
   process.emitWarning(`${message} ${cause instanceof Error ? cause.message : String(cause)}`, 'OrdoWarning');

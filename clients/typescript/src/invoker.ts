@@ -17,9 +17,9 @@ const maxTokenRetries = 3;
 
 /** Retries requests on all members. Deadlines are values of `performance.now()`. */
 export class Invoker {
+  readonly calls: CallQueue;
   private readonly transport: Transport;
   private readonly members: Members;
-  private readonly calls: CallQueue;
   private readonly cleanups: CallQueue;
   private readonly sessionMutex = new Semaphore(1);
   private session: Session | undefined;
@@ -37,8 +37,13 @@ export class Invoker {
   call<T>(request: Request, retry: Retry = 'harmless'): Promise<T> {
     return this.calls.run((deadline) => {
       this.checkOpen();
-      return retry === 'in-session' ? this.sendInSession<T>(request, deadline) : this.send<T>(request, deadline, retry);
+      return this.sendNow<T>(request, deadline, retry);
     }, request.signal);
+  }
+
+  /** Sends a request that has its turn in `calls`. */
+  sendNow<T>(request: Request, deadline: number, retry: Retry): Promise<T> {
+    return retry === 'in-session' ? this.sendInSession<T>(request, deadline) : this.send<T>(request, deadline, retry);
   }
 
   /** Sends a harmless request, and waits through outages. Its `beforeAttempt` can end the wait by throwing. */
@@ -68,7 +73,7 @@ export class Invoker {
   async send<T>(request: Request, deadline: number, retry: Retry = 'harmless', getSession?: () => object): Promise<T> {
     let token = this.settings.getToken();
     let tokenRetries = 0;
-    const attempts = new Attempts(retry);
+    const attempts = request.attempts ?? new Attempts(retry);
     const getTimeout = () =>
       Math.max(minAttemptMs, Math.min(this.settings.stallTimeoutMs, deadline - performance.now()));
 
@@ -80,9 +85,10 @@ export class Invoker {
       try {
         const problem = await this.members.probe(address, credentials, getTimeout(), request.signal);
         if (problem !== undefined && retry !== 'harmless') throw new AttemptError('unavailable', problem);
+        const content = { session: getSession?.(), ...request, ...request.seal?.() };
         attempts.throwIfAborted(request.signal);
         wasSent = true;
-        return await this.members.send<T>(address, { session: getSession?.(), ...request }, credentials, getTimeout());
+        return await attempts.track(this.members.send<T>(address, content, credentials, getTimeout()));
       } catch (failure) {
         if (!(failure instanceof AttemptError)) throw failure;
         // The attempt had no effect, and the member works. A token can expire during a long poll.
@@ -119,7 +125,7 @@ export class Invoker {
     }
   }
 
-  private checkOpen(): void {
+  checkOpen(): void {
     if (this.isClosed) throw new Error('The Ordo client is closed. Create a new one.');
   }
 
@@ -135,7 +141,7 @@ export class Invoker {
   private async sendInSession<T>(request: Request, deadline: number): Promise<T> {
     const nonce = createNonce();
     for (const delayMs of delaysUntil(deadline)) {
-      const session = this.session ?? (await this.createSession(deadline, request.signal));
+      const session = this.session ?? (await this.createSession(deadline, request));
       const number = session.beginRequest();
       if (number !== undefined) {
         try {
@@ -157,11 +163,15 @@ export class Invoker {
     );
   }
 
-  private async createSession(deadline: number, signal?: AbortSignal): Promise<Session> {
+  private async createSession(deadline: number, write: Request): Promise<Session> {
+    const { signal } = write;
     await this.sessionMutex.acquire(signal);
     try {
       if (this.session === undefined) {
-        const { id } = await this.send<{ id: string }>({ method: 'POST', path: 'sessions', signal }, deadline);
+        const attempts = new Attempts('harmless');
+        if (write.attempts) write.attempts.sessionCreation = attempts;
+        const creation: Request = { method: 'POST', path: 'sessions', signal, attempts };
+        const { id } = await this.send<{ id: string }>(creation, deadline);
         this.session = new Session(id);
       }
       return this.session;

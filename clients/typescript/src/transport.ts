@@ -1,6 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { SecureContext } from 'node:tls';
+import type { Attempts } from './attempts.js';
 import { minSilenceMs, silenceCheckIntervalMs } from './silence.js';
 import type { LockFence } from './types.js';
 
@@ -18,6 +19,10 @@ export interface Request {
   hasFixedTimeout?: boolean;
   signal?: AbortSignal;
   beforeAttempt?: () => void;
+  /** Records the attempts, for a sender that needs to know the outcome before the request ends. */
+  attempts?: Attempts;
+  /** Returns the content of an attempt, right before it is sent. */
+  seal?: () => Request;
 }
 
 /** Parameters whose value is undefined are omitted. */
@@ -35,6 +40,7 @@ export class AttemptError extends Error {
     detail: string,
     code?: string,
     readonly storedDocument?: { number: string; date: string },
+    readonly isMissingRoute = false,
   ) {
     super(detail);
     this.code = code ?? kind;
@@ -155,16 +161,22 @@ function formatPath({ path, query, waitMs }: Request): string {
 function parse(status: number, text: string): object | AttemptError {
   const body = status === 204 ? {} : parseObject(text);
   if (body && status < 300) return body;
-  if (body && 'kind' in body && 'detail' in body && 'code' in body) {
-    const hasDocument = 'number' in body && 'date' in body;
-    const storedDocument = hasDocument ? { number: String(body.number), date: String(body.date) } : undefined;
-    return new AttemptError(String(body.kind), String(body.detail), String(body.code), storedDocument);
-  }
+  const failure = body && toAttemptError(body, status);
+  if (failure) return failure;
   // A proxy can report an error after it has forwarded the request.
   return new AttemptError(
     'outcome-unknown',
     `Unexpected response ${status}: ${JSON.stringify(text.trim().slice(0, 100))}`,
   );
+}
+
+/** Returns undefined if the body is not a problem of the HTTP API. */
+export function toAttemptError(body: object, status?: number): AttemptError | undefined {
+  if (!('kind' in body && 'detail' in body && 'code' in body)) return undefined;
+  const hasDocument = 'number' in body && 'date' in body;
+  const storedDocument = hasDocument ? { number: String(body.number), date: String(body.date) } : undefined;
+  const isMissingRoute = status === 404 && body.code === 'invalid';
+  return new AttemptError(String(body.kind), String(body.detail), String(body.code), storedDocument, isMissingRoute);
 }
 
 function parseObject(text: string): object | null {

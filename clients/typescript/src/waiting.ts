@@ -14,6 +14,11 @@ export class CallQueue {
 
   constructor(private readonly timeoutMs: number) {}
 
+  /** Returns when the last call succeeded, or 0 if that was not after the given time. */
+  getLastSuccessAfter(time: number): number {
+    return this.lastSuccessAt > time ? this.lastSuccessAt : 0;
+  }
+
   /** The wait does not count against the call's timeout while earlier calls succeed. */
   async run<T>(call: (deadline: number) => Promise<T>, signal?: AbortSignal): Promise<T> {
     const startedAt = performance.now();

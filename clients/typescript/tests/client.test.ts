@@ -2,13 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import { createRequire, isBuiltin } from 'node:module';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { devNull, tmpdir } from 'node:os';
-import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -20,39 +18,8 @@ import {
   type HeldLock,
   type TopicMessage,
 } from 'ordo-client';
-
-const url = process.env.ORDO_URL!;
-const timeoutMs = 120_000;
-const timeouts = { timeoutMs, stallTimeoutMs: timeoutMs };
-const healthyCluster = { id: randomUUID(), members: [], backend: { healthy: true } };
-
-type Listener = (request: IncomingMessage & { body: any }, response: ServerResponse) => void;
-
-/** Starts an HTTP server, and returns its address. */
-async function listen(context: TestContext, listener: Listener): Promise<string> {
-  const server = createServer({ keepAliveTimeout: timeoutMs }, async (request, response) => {
-    const body = await text(request).catch(() => '');
-    listener(Object.assign(request, { body: JSON.parse(body || '{}') }), response);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  context.after(() => server.close().closeAllConnections());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
-/** Connects to a fake member, which passes all requests for IDs and messages to the listener. */
-async function connectToFake(context: TestContext, listener: Listener): Promise<OrdoClient> {
-  let lastId = 0;
-  const address = await listen(context, (request, response) => {
-    if (/next|messages/.test(request.url!)) listener(request, response);
-    else if (request.url!.includes('/cluster')) response.end(JSON.stringify(healthyCluster));
-    else response.end(JSON.stringify({ id: String(++lastId) }));
-  });
-  return new OrdoClient(address, { ...timeouts, token: 'secret' });
-}
-
-function reject(response: ServerResponse, code: string): void {
-  response.writeHead(409).end(JSON.stringify({ kind: 'rejected', code, detail: '' }));
-}
+import { connectToFake, healthyCluster, listen, reject, timeoutMs, timeouts, url, type Listener } from './fakes.js';
+import './merging.test.js';
 
 /** Returns a token file with the token `a`, and a function that swaps a symbolic link to it, as Kubernetes does. */
 function createTokenFile(context: TestContext) {
@@ -151,13 +118,13 @@ test('a slow request holds back the window', async (context) => {
   let slow: ServerResponse;
   let count = 0;
   await using client = await connectToFake(context, ({ body }, response) => {
-    const number = body.session.requestNumber;
-    const distance = number - body.session.lowestPending;
+    const number = body.session!.requestNumber;
+    const distance = number - body.session!.lowestPending;
     if (number === 1) slow = response;
     else response.end(JSON.stringify({ first: String(distance) }));
     if (++count === 1024) slow.end('{"first":"0"}');
   });
-  const distances = await Promise.all(Array.from({ length: 1100 }, () => client.nextId('a')));
+  const distances = await Promise.all(Array.from({ length: 1100 }, (_, index) => client.nextId(`a${index}`)));
   assert.equal(Math.max(...distances.map(Number)), 1023);
 });
 
@@ -305,7 +272,7 @@ test('a call leaves a session that a copy of the process uses', async (context) 
   for (const failures of [['response-discarded'], ['lost', 'request-number-reused']]) {
     const sessions: { sessionId: string; nonce: string }[] = [];
     await using client = await connectToFake(context, ({ body }, response) => {
-      sessions.push(body.session);
+      sessions.push(body.session!);
       const failure = failures.shift();
       if (failure === 'lost') response.destroy();
       else if (failure) reject(response, failure);
@@ -451,7 +418,7 @@ test('one dead idle connection discards the others', async (context) => {
     }
   });
   await using client = new OrdoClient(address, timeouts);
-  const call = () => client.nextId('a', { idempotencyKey: 'key' });
+  const call = () => client.nextId(randomUUID(), { idempotencyKey: 'key' });
   await Promise.all(Array.from({ length: poolSize }, call));
 
   await call();

@@ -1,0 +1,49 @@
+import type { Batch, Caller } from './batch.js';
+
+/** Ends the wait of each caller of a batch at that caller's own deadline. */
+export class BatchTimer {
+  private timer: NodeJS.Timeout | undefined;
+  /** The deadline of the request. The callers that have this deadline get the request's own error. */
+  private finalDeadline = Infinity;
+
+  /** @param getProgressAt Returns when a request ahead of the batch last ended well, which restarts the timeouts. */
+  constructor(
+    private readonly batch: Batch,
+    private readonly timeoutMs: number,
+    private getProgressAt: () => number,
+  ) {
+    this.check();
+  }
+
+  /** Fixes the deadlines, because the batch has its turn. Returns the latest one. */
+  fixDeadlines(): number {
+    const progressAt = this.getProgressAt();
+    this.getProgressAt = () => progressAt;
+    const last = this.batch.waiting.at(-1);
+    this.finalDeadline = last ? this.getDeadline(last) : 0;
+    return this.finalDeadline;
+  }
+
+  stop(): void {
+    clearTimeout(this.timer);
+    this.finalDeadline = 0;
+  }
+
+  private check(): void {
+    for (const caller of this.batch.waiting) {
+      const deadline = this.getDeadline(caller);
+      if (deadline >= this.finalDeadline) return;
+      const remainingMs = deadline - performance.now();
+      if (remainingMs > 0) {
+        // After a blocked event loop, timers run before I/O. Give a response that has already arrived its turn.
+        this.timer = setTimeout(() => setImmediate(() => this.check()), Math.ceil(remainingMs));
+        return;
+      }
+      this.batch.timeOut(caller);
+    }
+  }
+
+  private getDeadline(caller: Caller): number {
+    return Math.max(caller.startedAt, this.getProgressAt()) + this.timeoutMs;
+  }
+}
