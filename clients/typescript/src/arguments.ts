@@ -92,6 +92,32 @@ function count(maximum: number): Check {
 
 export const idCount = count(100_000);
 export const numberCount = count(1000);
+export const maxLength = count(200);
+
+function bigint(minimum: bigint, maximum: bigint): Check {
+  return (argument, value) => {
+    if (typeof value !== 'bigint') fail(TypeError, argument, value, 'a bigint, such as 1n');
+    if (value < minimum || value > maximum)
+      fail(RangeError, argument, value, `${minimum} to ${maximum.toLocaleString('en-US')}`);
+  };
+}
+
+export const start = bigint(0n, 2n ** 63n - 1n);
+export const step = bigint(1n, 1_000_000_000n);
+export const format = matching(/^[^\p{Cc}\p{Cs}]+$/u, "a format in one line, such as 'INV-{yyyy}-{id:00000}'");
+export const yearStart = matching(/^\d\d-\d\d$/, "a month and a day, such as '07-01'");
+export const numberPeriod = matching(
+  /^(never|year|quarter|month|week|day)$/,
+  "'never', 'year', 'quarter', 'month', 'week' or 'day'",
+);
+
+export const periodStartIds: Check = (argument, value) => {
+  if (!isRecord(value)) fail(TypeError, argument, value, 'an object with bigint values');
+  for (const [periodName, id] of Object.entries(value)) {
+    period(`${argument} name`, periodName);
+    start(`${argument} value`, id);
+  }
+};
 
 // A Date is not accepted. Its day depends on the time zone, which only the application knows.
 export const date: Check = (argument, value) => {

@@ -5,10 +5,13 @@ import { Leases } from './leases.js';
 import { LockAcquirer } from './locks.js';
 import * as readers from './readers.js';
 import type { NumberResponse, RangeResponse } from './responses.js';
+import * as sequences from './sequences.js';
 import { Settings } from './settings.js';
 import type {
+  CallOptions,
   ClientOptions,
   ConsumeOptions,
+  DeleteSequenceOptions,
   DocumentNumber,
   HeldLock,
   IdempotentWriteOptions,
@@ -19,6 +22,8 @@ import type {
   NumberOptions,
   PublishOptions,
   RegisterEntry,
+  SequenceInfo,
+  SequenceOptions,
   TopicMessage,
   WatchOptions,
   WriteOptions,
@@ -55,6 +60,49 @@ export class OrdoClient implements AsyncDisposable {
     this.#invoker = new Invoker(new Settings(connectionString, options));
     this.#batcher = new Batcher(this.#invoker);
     this.#leases = new Leases(this.#invoker);
+  }
+
+  /**
+   * Creates a sequence. The call also succeeds if it exists with the same settings.
+   *
+   * @throws `OrdoRejectedError`, for example with `configuration-mismatch` if it exists with other settings, or with
+   * `sequence-deleted` if it could repeat the numbers of a deleted sequence.
+   */
+  async createSequence(sequence: string, options: SequenceOptions = {}): Promise<SequenceInfo> {
+    check.name('sequence', sequence);
+    check.options(options, {
+      ...writeChecks,
+      start: check.start,
+      step: check.step,
+      keyRetentionMs: check.milliseconds(1000, 30 * 86_400_000),
+      format: check.format,
+      period: check.numberPeriod,
+      yearStart: check.yearStart,
+      chronological: check.boolean,
+      periodStartIds: check.periodStartIds,
+      maxLength: check.maxLength,
+    });
+    return await sequences.createSequence(this.#invoker, sequence, options);
+  }
+
+  /** Returns the settings and the last ID of a sequence, or undefined if it does not exist. */
+  async getSequence(sequence: string, options: CallOptions = {}): Promise<SequenceInfo | undefined> {
+    check.name('sequence', sequence);
+    check.options(options, callChecks);
+    return await sequences.getSequence(this.#invoker, sequence, options);
+  }
+
+  /**
+   * Deletes a sequence and its idempotency keys. Returns false if it did not exist.
+   *
+   * The cluster remembers the name, so that no number repeats. Requests for IDs then fail with `sequence-deleted`.
+   *
+   * @throws `OrdoRejectedError` with `not-empty` if its register has entries. A purge deletes those of closed periods.
+   */
+  async deleteSequence(sequence: string, options: DeleteSequenceOptions = {}): Promise<boolean> {
+    check.name('sequence', sequence);
+    check.options(options, { ...writeChecks, purge: check.boolean });
+    return await sequences.deleteSequence(this.#invoker, sequence, options);
   }
 
   /** Returns the next ID. By default, the cluster creates a missing sequence, which starts at 1. */

@@ -3,8 +3,10 @@ const windowSize = 1024;
 
 /** The session stores these results, so they apply to all attempts of a request. Others apply only to one attempt. */
 export const storedRejections = new Set([
+  'configuration-mismatch',
   'exhausted',
   'format-mismatch',
+  'not-empty',
   'not-found',
   'number-trimmed',
   'number-voided',

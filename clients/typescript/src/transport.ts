@@ -80,7 +80,7 @@ export class Transport {
       port: address.slice(portSeparator + 1),
       method: request.method,
       path: formatPath(request),
-      headers: body ? { 'Content-Type': 'application/json', ...headers } : { ...headers },
+      headers: { ...describeBody(body), ...headers },
       signal: request.signal,
     });
 
@@ -148,6 +148,11 @@ export function formatDuration(milliseconds: number): string {
 function formatBody({ body, fence, session }: Request): string {
   if (!body && !fence && !session) return '';
   return JSON.stringify({ session, fence: fence && { lockName: fence.lockName, token: String(fence.token) }, ...body });
+}
+
+/** Node.js does not set the length for DELETE, and the member would then ignore the body. */
+function describeBody(body: string): Headers {
+  return body ? { 'Content-Type': 'application/json', 'Content-Length': String(Buffer.byteLength(body)) } : {};
 }
 
 function formatPath({ path, query, waitMs }: Request): string {

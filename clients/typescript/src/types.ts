@@ -56,6 +56,36 @@ export interface NumberOptions extends IdempotentWriteOptions {
   reference?: string;
 }
 
+/** When the numbering of documents restarts. */
+export type NumberPeriod = 'never' | 'year' | 'quarter' | 'month' | 'week' | 'day';
+
+/** The settings of a new sequence. Those after `format` need a format. */
+export interface SequenceOptions extends WriteOptions {
+  /** The first ID, from 0. With a format, it is the first ID of each period. The default is 1. */
+  start?: bigint;
+  /** The distance between IDs, from 1 to 1,000,000,000. The default is 1, which is the only value with a format. */
+  step?: bigint;
+  /** How long idempotency keys are kept, from 1 second to 30 days. The default is 7 days, or the current value. */
+  keyRetentionMs?: number;
+  /** Makes the sequence issue document numbers, such as `INV-{yyyy}-{id:00000}`. */
+  format?: string;
+  /** The default is `never`. */
+  period?: NumberPeriod;
+  /** The month and day on which a year starts, such as `07-01`. The default is `01-01`. */
+  yearStart?: string;
+  /** Whether no number may be dated earlier than the one before it. */
+  chronological?: boolean;
+  /** The first IDs of individual periods, such as `{ 2026: 17n }`. */
+  periodStartIds?: Record<string, bigint>;
+  /** The maximum length of a number, from 1 to 200. */
+  maxLength?: number;
+}
+
+export interface DeleteSequenceOptions extends WriteOptions {
+  /** Also forgets the name, even if the sequence was deleted earlier. It can then start over and repeat its numbers. */
+  purge?: boolean;
+}
+
 /** Selects the entries of a register that match all given filters. */
 export interface ListEntriesOptions extends CallOptions {
   /** Such as `2026` or `2026-12`. */
@@ -99,6 +129,29 @@ export interface LockOptions extends CallOptions {
   ttlMs?: number;
   /** How long to wait for the lock. By default, there is no limit. */
   waitMs?: number;
+}
+
+/** The settings and the state of a sequence. Those for document numbers are undefined without a format. */
+export interface SequenceInfo {
+  readonly name: string;
+  readonly start: bigint;
+  readonly step: bigint;
+  /** The last ID that was issued, or `start - step` before the first. */
+  readonly lastId: bigint;
+  /** It is undefined if the sequence was deleted right after its creation. */
+  readonly keyRetentionMs?: number;
+  /** The newest format. */
+  readonly format?: string;
+  /** The last document number of the newest period that has one. */
+  readonly lastNumber?: string;
+  readonly period?: NumberPeriod;
+  readonly yearStart?: string;
+  readonly chronological?: boolean;
+  readonly maxLength?: number;
+  /** Whether the sequence issues no numbers until it is resumed after a restore. */
+  readonly suspended: boolean;
+  /** Whether `createSequence` found the sequence instead of creating it. Only that method sets it. */
+  readonly alreadyExisted?: boolean;
 }
 
 /** The IDs `first`, `first + step` and so on, up to and including `last`. */
