@@ -20,6 +20,7 @@ import {
 } from 'ordo-client';
 import { connectToFake, healthyCluster, listen, reject, timeoutMs, timeouts, url, type Listener } from './fakes.js';
 import './merging.test.js';
+import './merging-property.test.js';
 import './sequences.test.js';
 
 /** Returns a token file with the token `a`, and a function that swaps a symbolic link to it, as Kubernetes does. */
