@@ -11,8 +11,8 @@ from . import _handlers, _readers
 from ._attempts import Retry
 from ._base_client import BaseClient
 from ._http import Request
-from ._invoker import Invoker
 from ._locks import AsyncHeldLock, AsyncLockScope, BaseHeldLock, LockAcquirer
+from ._merger import Merger
 from ._models import DocumentNumber, Json, LockFence, RegisterEntry, TopicCursor, TopicMessage, to_document_numbers
 from ._runtime import AsyncioRuntime
 
@@ -44,7 +44,7 @@ class AsyncOrdoClient(BaseClient):
             fence: The `fence` of a lock that must still be held when the cluster applies the write.
         """
         body = {"mustExist": check.boolean("must_exist", must_exist)}
-        response = await _request_next(self._current.invoker, sequence, body, idempotency_key, fence)
+        response = await _request_next(self._current.merger, sequence, body, idempotency_key, fence)
         return int(response["first"])
 
     async def next_range(
@@ -61,7 +61,7 @@ class AsyncOrdoClient(BaseClient):
             "count": check.integer("count", count, 1, 100_000),
             "mustExist": check.boolean("must_exist", must_exist),
         }
-        response = await _request_next(self._current.invoker, sequence, body, idempotency_key, fence)
+        response = await _request_next(self._current.merger, sequence, body, idempotency_key, fence)
         return range(response["first"], response["last"] + 1, response.get("step", 1))
 
     async def next_number(
@@ -108,7 +108,7 @@ class AsyncOrdoClient(BaseClient):
             "series": check.series.optional("series", series),
             "reference": check.reference.optional("reference", reference),
         }
-        return to_document_numbers(await _request_next(self._current.invoker, sequence, body, idempotency_key, fence))
+        return to_document_numbers(await _request_next(self._current.merger, sequence, body, idempotency_key, fence))
 
     async def void_number(
         self: BaseClient, sequence: str, number: str, reason: str, *, fence: LockFence | None = None
@@ -170,7 +170,7 @@ class AsyncOrdoClient(BaseClient):
         }
         body = {"messages": [message], "mustExist": check.boolean("must_exist", must_exist)}
         request = Request("POST", f"topics/{check.name('topic', topic)}/publish", body=body)
-        response = await _write(self._current.invoker, request, idempotency_key, fence)
+        response = await _write(self._current.merger, request, idempotency_key, fence)
         return int(response["first"])
 
     def watch(
@@ -247,12 +247,12 @@ class AsyncOrdoClient(BaseClient):
         await self.aclose()
 
 
-async def _request_next(invoker: Invoker, sequence: str, body: Json, key: str | None, fence: LockFence | None) -> Json:
+async def _request_next(merger: Merger, sequence: str, body: Json, key: str | None, fence: LockFence | None) -> Json:
     request = Request("POST", f"sequences/{check.name('sequence', sequence)}/next", body=body)
-    return await _write(invoker, request, key, fence)
+    return await _write(merger, request, key, fence)
 
 
-async def _write(invoker: Invoker, request: Request, key: str | None, fence: LockFence | None) -> Json:
+async def _write(merger: Merger, request: Request, key: str | None, fence: LockFence | None) -> Json:
     request.body["idempotencyKey"] = check.key.optional("idempotency_key", key)
     request.fence = check.fence("fence", fence)
-    return await invoker.call(request, Retry.IN_SESSION if key is None else Retry.BY_KEY)
+    return await merger.call(request, Retry.IN_SESSION if key is None else Retry.BY_KEY)

@@ -21,41 +21,74 @@ class SessionEndedError(Exception):
 
 
 class Attempts:
-    """The failed attempts of one request, and what they prove about its outcome."""
+    """The attempts of one request, and what they prove about its outcome."""
 
     def __init__(self, retry: Retry) -> None:
-        self._retry = retry
-        self._may_have_taken_effect = False
+        self.retry = retry
+        self._is_awaiting_response = False
+        self._is_in_doubt = False
         self._latest: dict[str, AttemptError] = {}
+
+    @property
+    def may_have_taken_effect(self) -> bool:
+        # Another thread can be in `record`, which notes the doubt before it ends the wait.
+        return self._is_awaiting_response or self._is_in_doubt
+
+    @property
+    def has_missed_route(self) -> bool:
+        return any(failure.is_missing_route for failure in self._latest.values())
+
+    def begin(self) -> None:
+        """Notes that an attempt is being sent. Only a batch needs this, whose callers can leave at any time."""
+        self._is_awaiting_response = True
+
+    def record_rejected_token(self) -> None:
+        self._is_awaiting_response = False
 
     def record(self, address: str, failure: AttemptError, was_sent: bool, addresses: list[str]) -> Exception | None:
         """Returns the error that ends the request, or None if another attempt may succeed."""
         self._latest[address] = failure
-        if failure.code == "request-number-reused":
-            return SessionEndedError()  # A copy of this process used the number first, so no attempt can be executed.
-        if failure.code in ("session-not-found", "response-discarded"):
-            return _outcome_unknown(str(failure)) if self._may_have_taken_effect else SessionEndedError()
+        error = self._classify(failure, was_sent, addresses)
+        self._is_awaiting_response = False
+        return error
+
+    def to_error_of_part(self, failure: AttemptError) -> OrdoError:
+        """Classifies the error of one request in a group. A session stores it, so it then applies to all attempts."""
         if failure.kind != "rejected":
-            if was_sent and failure.kind != "unavailable" and self._retry is not Retry.HARMLESS:
-                self._may_have_taken_effect = True
+            return outcome_unknown(str(failure))
+        if self._is_in_doubt and self.retry is not Retry.IN_SESSION:
+            return outcome_unknown(f"Its retry was rejected. {failure}")
+        return _rejected(failure)
+
+    def _classify(self, failure: AttemptError, was_sent: bool, addresses: list[str]) -> Exception | None:
+        if failure.code == "request-number-reused":
+            self._is_in_doubt = False  # A copy of this process used the number first, so no attempt can be executed.
+            return SessionEndedError()
+        if failure.code in ("session-not-found", "response-discarded"):
+            return outcome_unknown(str(failure)) if self._is_in_doubt else SessionEndedError()
+        if failure.kind != "rejected":
+            if was_sent and failure.kind != "unavailable" and self.retry is not Retry.HARMLESS:
+                self._is_in_doubt = True
             return None
+        if failure.is_missing_route and self._is_in_doubt:
+            return None  # Only a newer member can tell the outcome.
         if failure.code == "response-quota-exceeded":
             return None
         if failure.code == "cluster-mismatch" and not all(map(self._is_in_other_cluster, addresses)):
             return None
 
-        applies_to_all_attempts = was_sent and self._retry is Retry.IN_SESSION and failure.code in STORED_REJECTIONS
-        if self._may_have_taken_effect and not applies_to_all_attempts:
-            return _outcome_unknown(f"Its retry was rejected. {failure}")
-        return OrdoRejectedError(str(failure), failure.code, failure.problem.get("number"), failure.problem.get("date"))
+        if was_sent and self.retry is Retry.IN_SESSION and failure.code in STORED_REJECTIONS:
+            self._is_in_doubt = False  # The rejection applies to all attempts.
+        return outcome_unknown(f"Its retry was rejected. {failure}") if self._is_in_doubt else _rejected(failure)
 
     def to_timeout_error(self) -> OrdoError:
-        reasons = [f"{address}: {failure}" for address, failure in self._latest.items()]
+        latest = self._latest.copy()
+        reasons = [f"{address}: {failure}" for address, failure in latest.items()]
         detail = " ".join(["No member returned a result in time.", *reasons])
-        if self._may_have_taken_effect:
-            return _outcome_unknown(detail)
+        if self.may_have_taken_effect:
+            return outcome_unknown(detail)
         # After a restore, some of the old addresses may be gone for good.
-        codes = {failure.code for failure in self._latest.values() if failure.is_from_member}
+        codes = {failure.code for failure in latest.values() if failure.is_from_member}
         if codes == {"cluster-mismatch"}:
             return OrdoRejectedError(detail, "cluster-mismatch")
         return OrdoUnavailableError(detail)
@@ -64,5 +97,9 @@ class Attempts:
         return address in self._latest and self._latest[address].code == "cluster-mismatch"
 
 
-def _outcome_unknown(detail: str) -> OrdoOutcomeUnknownError:
+def _rejected(failure: AttemptError) -> OrdoRejectedError:
+    return OrdoRejectedError(str(failure), failure.code, failure.problem.get("number"), failure.problem.get("date"))
+
+
+def outcome_unknown(detail: str) -> OrdoOutcomeUnknownError:
     return OrdoOutcomeUnknownError(f"The request may have taken effect. {detail}")

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from . import _arguments as check
 from ._invoker import Invoker
 from ._leases import Leases
+from ._merger import Merger
 from ._runtime import Runtime
 from ._settings import FilePath, Settings
 
@@ -76,4 +77,5 @@ class ClientState:
     def __init__(self, invoker: Invoker) -> None:
         self.invoker = invoker
         self.leases = Leases(invoker)
+        self.merger = Merger(invoker)
         self.successors: list[ClientState] = []

@@ -24,6 +24,8 @@ class Request:
     wait: float = 0
     """How many seconds the member may wait for an event before it responds."""
     before_attempt: Callable[[], None] = lambda: None
+    get_content: Callable[[], "Request"] | None = None
+    """Returns what is sent instead of this request. It is called right before each attempt leaves the client."""
 
 
 class AttemptError(Exception):
@@ -35,6 +37,7 @@ class AttemptError(Exception):
         self.code = code or kind
         self.is_from_member = code != ""
         self.problem = problem or {}
+        self.is_missing_route = self.code == "invalid" and self.problem.get("status") == 404
 
 
 async def send(

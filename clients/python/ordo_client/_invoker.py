@@ -35,15 +35,17 @@ class CallQueue:
     def __init__(self, runtime: Runtime, timeout: float) -> None:
         self._limiter = runtime.create_limiter()
         self._timeout = timeout
-        self._last_success_at = 0.0
+        self.advanced_at = 0.0
+        """When a call last succeeded while others had to wait. No timeout of a waiting call starts earlier."""
 
     @contextlib.asynccontextmanager
-    async def admit(self) -> AsyncIterator[float]:
+    async def admit(self, started_at: float | None = None) -> AsyncIterator[float]:
         """Provides the deadline of the call."""
-        started_at = monotonic()
+        started_at = started_at or monotonic()
         async with self._limiter:
-            yield max(started_at, self._last_success_at) + self._timeout
-            self._last_success_at = monotonic()
+            yield max(started_at, self.advanced_at) + self._timeout
+            if self._limiter.locked():
+                self.advanced_at = monotonic()
 
 
 class Invoker:
@@ -53,18 +55,22 @@ class Invoker:
         self.members = Members(settings, runtime, cluster_id)
         self._session: Session | None = None
         self._is_creating_session = False
-        self._calls = CallQueue(runtime, settings.timeout)
+        self.calls = CallQueue(runtime, settings.timeout)
         # A cleanup must not delay its caller for long, but allows for one frozen member.
         self._cleanups = CallQueue(runtime, min(settings.timeout, 2 * settings.stall_timeout))
         self.is_closed = False
 
-    async def call(self, request: Request, retry: Retry = Retry.HARMLESS) -> Json:
+    async def call(self, request: Request, retry: Retry = Retry.HARMLESS, started_at: float | None = None) -> Json:
         """Sends a request that the member answers at once. In a burst, it waits for its turn."""
-        async with self._calls.admit() as deadline:
-            self.check_usable()
-            if retry is Retry.IN_SESSION:
-                return await self._send_in_session(request, deadline)
-            return await self.send(request, deadline, retry)
+        async with self.calls.admit(started_at) as deadline:
+            return await self.execute(request, deadline, Attempts(retry))
+
+    async def execute(self, request: Request, deadline: float, attempts: Attempts) -> Json:
+        """Sends a request whose turn has come."""
+        self.check_usable()
+        if attempts.retry is Retry.IN_SESSION:
+            return await self._send_in_session(request, deadline, attempts)
+        return await self.send(request, deadline, attempts)
 
     async def poll(self, request: Request) -> Json:
         """Sends a harmless request, and waits through outages. Its `before_attempt` can end the wait by raising."""
@@ -89,13 +95,13 @@ class Invoker:
         self,
         request: Request,
         deadline: float,
-        retry: Retry = Retry.HARMLESS,
+        attempts: Attempts | None = None,
         get_session_fields: Callable[[], Json] = dict,
     ) -> Json:
         """Tries the members in turn, until there is a result or the deadline passes."""
         token = self.settings.get_token()
         token_retries = 0
-        attempts = Attempts(retry)
+        attempts = attempts or Attempts(Retry.HARMLESS)
 
         def get_timeout() -> float:
             return max(MIN_ATTEMPT_TIME, min(self.settings.stall_timeout, deadline - monotonic()))
@@ -107,14 +113,16 @@ class Invoker:
             was_sent = False
             try:
                 problem = await self.members.probe(address, credentials, get_timeout())
-                if problem is not None and retry is not Retry.HARMLESS:
+                if problem is not None and attempts.retry is not Retry.HARMLESS:
                     raise AttemptError("unavailable", problem)
                 was_sent = True
-                attempt = dataclasses.replace(request, body=request.body | get_session_fields())
+                content = request if request.get_content is None else request.get_content()
+                attempt = dataclasses.replace(content, body=content.body | get_session_fields())
                 return await self.members.send(address, attempt, credentials, get_timeout())
             except AttemptError as failure:
                 # The attempt had no effect, and the member works. A token can expire during a long poll.
                 if failure.code == "unauthenticated" and token_retries < MAX_TOKEN_RETRIES:
+                    attempts.record_rejected_token()
                     rejected_token, token = token, self._refresh_token(token)
                     if token != rejected_token:
                         token_retries += 1
@@ -152,7 +160,7 @@ class Invoker:
         except (TypeError, ValueError):
             return previous  # This error would wrongly mean that nothing was sent.
 
-    async def _send_in_session(self, request: Request, deadline: float) -> Json:
+    async def _send_in_session(self, request: Request, deadline: float, attempts: Attempts) -> Json:
         # The nonce distinguishes a retry from the request of a copy of this process, which has the same session and
         # the same state of the module `random`.
         nonce = secrets.randbits(63)
@@ -161,7 +169,7 @@ class Invoker:
             if session is not None and (number := session.begin_request(deadline)):
                 get_fields = functools.partial(session.get_fields, number, nonce)
                 try:
-                    return await self.send(request, deadline, Retry.IN_SESSION, get_fields)
+                    return await self.send(request, deadline, attempts, get_fields)
                 except SessionEndedError:
                     session.has_ended = True
                 finally:

@@ -36,7 +36,17 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=lambda: _forks.append(None))
 
 
+class NoLimit(contextlib.nullcontext[None]):
+    """The number of threads is the limit."""
+
+    def locked(self) -> bool:
+        return False
+
+
 class Runtime(ABC):
+    idle_time: float
+    """The seconds for which background work waits for more to do, because starting it again would be expensive."""
+
     def __init__(self) -> None:
         self._process = (os.getpid(), len(_forks))
 
@@ -49,7 +59,7 @@ class Runtime(ABC):
         """Raises RuntimeError if the current thread or task must not use this runtime."""
 
     @abstractmethod
-    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
+    def create_limiter(self) -> asyncio.Semaphore | NoLimit:
         """Returns a semaphore that keeps a burst of calls from opening a connection each."""
 
     @abstractmethod
@@ -104,11 +114,13 @@ def run_blocking(coroutine: Awaitable[T]) -> T:
 
 
 class BlockingRuntime(Runtime):
+    idle_time = 0.1
+
     def check_caller(self) -> None:
         pass
 
-    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
-        return contextlib.nullcontext()  # The number of threads is the limit.
+    def create_limiter(self) -> asyncio.Semaphore | NoLimit:
+        return NoLimit()
 
     def create_connection(self) -> Connection:
         return BlockingConnection()
@@ -164,6 +176,8 @@ class BlockingRuntime(Runtime):
 
 
 class AsyncioRuntime(Runtime):
+    idle_time = 0
+
     def __init__(self) -> None:
         super().__init__()
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -177,7 +191,7 @@ class AsyncioRuntime(Runtime):
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError("This AsyncOrdoClient is in use by another event loop. Create one client for each loop.")
 
-    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
+    def create_limiter(self) -> asyncio.Semaphore | NoLimit:
         return asyncio.Semaphore(MAX_CONCURRENT_CALLS)
 
     def create_connection(self) -> Connection:

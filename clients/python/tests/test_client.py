@@ -88,7 +88,7 @@ class FakeMember(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.address = f"127.0.0.1:{self.server_port}"
         self.cluster: Any = {"id": str(uuid.uuid4()), "members": [], "backend": {"healthy": True}}
-        self.result: Any = {"id": 1, "first": 1, "token": 1}
+        self.result: Any = {"id": 1, "first": 1, "last": 1, "token": 1}
         self.is_disk_full = False
         self.revoked: set[str] = set()
         """The values of the Authorization header that it rejects."""
