@@ -4,7 +4,7 @@ from ._async_client import AsyncOrdoClient
 from ._client import OrdoClient
 from ._errors import OrdoError, OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError
 from ._locks import AsyncHeldLock, HeldLock
-from ._models import DocumentNumber, LockFence, RegisterEntry, TopicCursor, TopicMessage
+from ._models import DocumentNumber, LockFence, RegisterEntry, SequenceInfo, TopicCursor, TopicMessage
 
 __all__ = [
     "AsyncHeldLock",
@@ -18,6 +18,7 @@ __all__ = [
     "OrdoRejectedError",
     "OrdoUnavailableError",
     "RegisterEntry",
+    "SequenceInfo",
     "TopicCursor",
     "TopicMessage",
 ]

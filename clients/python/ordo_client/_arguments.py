@@ -43,6 +43,9 @@ name = TextCheck(
 key = TextCheck(r"[!-~]{1,200}", "1 to 200 visible ASCII characters, without spaces")
 series = TextCheck(r"[A-Za-z0-9._-]{1,40}", "1 to 40 letters, digits, '.', '_' or '-'")
 period = TextCheck(r"[A-Za-z0-9-]{1,20}", "the name of a period, such as '2026' or '2026-12'")
+period_length = TextCheck(r"never|year|quarter|month|week|day", "'never', 'year', 'quarter', 'month', 'week' or 'day'")
+year_start = TextCheck(r"[0-9]{2}-[0-9]{2}", "a month and a day, such as '07-01'")
+number_format = TextCheck(r"[^\x00-\x1f\ud800-\udfff]+", "one line of text, such as 'INV-{yyyy}-{id:00000}'")
 number = TextCheck(r"[^\x00-\x1f\ud800-\udfff]{1,200}", "1 to 200 characters in one line")
 reason = TextCheck(r"(?=.*\S)[^\x00-\x1f\ud800-\udfff]{1,500}", "1 to 500 characters in one line")
 reference = TextCheck(r"(?=.*\S)[^\x00-\x1f\ud800-\udfff]{1,100}", "1 to 100 characters in one line")
@@ -100,6 +103,12 @@ def cursor(argument: str, value: object) -> TopicCursor | None:
     integer(f"{argument}.offset", value.offset, 1, MAX_INT64)
     integer(f"{argument}.topic_id", value.topic_id, 1, MAX_INT64)
     return value
+
+
+def period_start_ids(argument: str, value: object) -> dict[str, int]:
+    if not isinstance(value, Mapping):
+        fail(TypeError, argument, value, "a mapping from the name of a period to its first ID")
+    return {period(f"{argument} name", key): integer(f"{argument} value", value[key], 0, MAX_INT64) for key in value}
 
 
 def data(argument: str, value: object) -> bytes:

@@ -4,16 +4,28 @@ import base64
 import datetime
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager
-from typing import Self
+from typing import Literal, Self
 
 from . import _arguments as check
 from . import _handlers, _readers
 from ._attempts import Retry
 from ._base_client import BaseClient
-from ._http import Request
+from ._errors import OrdoRejectedError
+from ._http import Request, format_duration
+from ._invoker import Invoker
 from ._locks import AsyncHeldLock, AsyncLockScope, BaseHeldLock, LockAcquirer
 from ._merger import Merger
-from ._models import DocumentNumber, Json, LockFence, RegisterEntry, TopicCursor, TopicMessage, to_document_numbers
+from ._models import (
+    DocumentNumber,
+    Json,
+    LockFence,
+    RegisterEntry,
+    SequenceInfo,
+    TopicCursor,
+    TopicMessage,
+    to_document_numbers,
+    to_sequence_info,
+)
 from ._runtime import AsyncioRuntime
 
 
@@ -25,6 +37,79 @@ class AsyncOrdoClient(BaseClient):
     """
 
     _runtime_type = AsyncioRuntime
+
+    async def create_sequence(
+        self: BaseClient,
+        sequence: str,
+        *,
+        start: int = 1,
+        step: int = 1,
+        key_retention: float | None = None,
+        format: str | None = None,
+        period: Literal["never", "year", "quarter", "month", "week", "day"] | None = None,
+        year_start: str | None = None,
+        chronological: bool = False,
+        period_start_ids: Mapping[str, int] | None = None,
+        max_length: int | None = None,
+        fence: LockFence | None = None,
+    ) -> SequenceInfo:
+        """Creates a sequence. It also succeeds if the sequence exists with the same settings.
+
+        Args:
+            start: The first ID, from 0 to 2**63 - 1. With a format, it is the first ID of each period.
+            step: The distance between IDs, from 1 to 1,000,000,000. With a format, it must be 1.
+            key_retention: The seconds for which idempotency keys are kept, from 1 to 2,592,000. The default is 7 days.
+            format: Makes the sequence issue document numbers, such as "INV-{yyyy}-{id:00000}". The following settings
+                need a format.
+            period: When the numbering restarts. By default, it never does.
+            year_start: The month and day on which a year starts, such as "07-01".
+            chronological: Whether no number may be dated earlier than the one before it.
+            period_start_ids: The first IDs of individual periods, such as {"2026": 418}.
+            max_length: The maximum length of a number in UTF-16 code units, from 1 to 200.
+
+        Raises:
+            OrdoRejectedError: For example with "configuration-mismatch" if the sequence has other settings, or with
+                "sequence-deleted" if it could repeat the numbers of a deleted sequence.
+        """
+        path = f"sequences/{check.name('sequence', sequence)}"
+        body: Json = {
+            "start": check.integer("start", start, 0, check.MAX_INT64),
+            "step": check.integer("step", step, 1, 1_000_000_000),
+            "format": check.number_format.optional("format", format),
+            "period": check.period_length.optional("period", period),
+            "yearStart": check.year_start.optional("year_start", year_start),
+            "chronological": check.boolean("chronological", chronological),
+        }
+        if key_retention is not None:
+            body["keyRetention"] = format_duration(check.seconds("key_retention", key_retention, 1, 2_592_000))
+        if period_start_ids is not None:
+            body["periodStartIds"] = check.period_start_ids("period_start_ids", period_start_ids)
+        if max_length is not None:
+            body["maxLength"] = check.integer("max_length", max_length, 1, 200)
+        request = Request("PUT", path, body=body, fence=check.fence("fence", fence))
+        return to_sequence_info(await self._current.invoker.call(request, Retry.IN_SESSION))
+
+    async def get_sequence(self: BaseClient, sequence: str) -> SequenceInfo | None:
+        """Returns the settings and the state of a sequence, or None if it does not exist."""
+        request = Request("GET", f"sequences/{check.name('sequence', sequence)}")
+        response = await _call_if_sequence_exists(self._current.invoker, request, Retry.HARMLESS)
+        return None if response is None else to_sequence_info(response)
+
+    async def delete_sequence(
+        self: BaseClient, sequence: str, *, purge: bool = False, fence: LockFence | None = None
+    ) -> bool:
+        """Deletes a sequence and its idempotency keys. Returns False if it does not exist.
+
+        Args:
+            purge: Whether the cluster also forgets the name. The sequence can then start over and repeat its numbers.
+
+        Raises:
+            OrdoRejectedError: For example with "not-empty" if its register has entries.
+        """
+        path = f"sequences/{check.name('sequence', sequence)}"
+        query = {"purge": "true" if check.boolean("purge", purge) else None}
+        request = Request("DELETE", path, query, fence=check.fence("fence", fence))
+        return await _call_if_sequence_exists(self._current.invoker, request, Retry.IN_SESSION) is not None
 
     async def next_id(
         self: BaseClient,
@@ -245,6 +330,15 @@ class AsyncOrdoClient(BaseClient):
 
     async def __aexit__(self, *exception: object) -> None:
         await self.aclose()
+
+
+async def _call_if_sequence_exists(invoker: Invoker, request: Request, retry: Retry) -> Json | None:
+    try:
+        return await invoker.call(request, retry)
+    except OrdoRejectedError as error:
+        if error.code != "sequence-not-found":
+            raise
+        return None
 
 
 async def _request_next(merger: Merger, sequence: str, body: Json, key: str | None, fence: LockFence | None) -> Json:

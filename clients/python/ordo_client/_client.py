@@ -55,6 +55,9 @@ class OrdoClient(BaseClient):
 
     _runtime_type = BlockingRuntime
 
+    create_sequence = _blocking(AsyncOrdoClient.create_sequence)
+    get_sequence = _blocking(AsyncOrdoClient.get_sequence)
+    delete_sequence = _blocking(AsyncOrdoClient.delete_sequence)
     next_id = _blocking(AsyncOrdoClient.next_id)
     next_range = _blocking(AsyncOrdoClient.next_range)
     next_number = _blocking(AsyncOrdoClient.next_number)

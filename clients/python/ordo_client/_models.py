@@ -27,6 +27,27 @@ class DocumentNumber:
 
 
 @dataclass(frozen=True)
+class SequenceInfo:
+    """The settings and the state of a sequence."""
+
+    name: str
+    start: int
+    step: int
+    last_id: int
+    """The last ID that was issued, or start - step before the first."""
+    key_retention: float | None
+    """The seconds for which idempotency keys are kept. It is None if the sequence was deleted during its creation."""
+    format: str | None
+    """The newest format, if the sequence issues document numbers."""
+    last_number: str | None
+    """The last document number of the newest period that has one."""
+    suspended: bool
+    """Whether the sequence issues no numbers until it is resumed after a restore."""
+    already_existed: bool | None
+    """Whether create_sequence has found the sequence instead of creating it. It is None after get_sequence."""
+
+
+@dataclass(frozen=True)
 class RegisterEntry:
     """One document number, or a range of skipped numbers."""
 
@@ -97,6 +118,20 @@ def to_document_numbers(response: Json) -> list[DocumentNumber]:
     replayed = response.get("replayed", False)
     numbers = enumerate(response["numbers"], response["first"])
     return [DocumentNumber(number, id, date, replayed) for id, number in numbers]
+
+
+def to_sequence_info(sequence: Json) -> SequenceInfo:
+    return SequenceInfo(
+        name=sequence["name"],
+        start=sequence["start"],
+        step=sequence["step"],
+        last_id=sequence["lastId"],
+        key_retention=float(sequence["keyRetention"].removesuffix("s")) if "keyRetention" in sequence else None,
+        format=sequence.get("format"),
+        last_number=sequence.get("lastNumber"),
+        suspended=sequence["suspended"],
+        already_existed=sequence.get("alreadyExisted"),
+    )
 
 
 def to_register_entry(entry: Json) -> RegisterEntry:

@@ -10,8 +10,10 @@ WINDOW_SIZE = 1024
 
 STORED_REJECTIONS = frozenset(
     [
+        "configuration-mismatch",
         "exhausted",
         "format-mismatch",
+        "not-empty",
         "not-found",
         "number-trimmed",
         "number-voided",

@@ -6,6 +6,7 @@ public sealed class PythonPackageTests(ClientPackages packages)
 {
     [Theory]
     [InlineData("test_merging")]
+    [InlineData("test_sequences")]
     public async Task Python_package_passes_the_tests_of_a_feature(string name)
     {
         await packages.InstallAsync();
