@@ -45,7 +45,7 @@ class Members:
         # A single endpoint may be a proxy, so the client makes no inquiries.
         if member_id is not None and len(endpoints) > 1:
             due_at = monotonic() + request.wait
-            check = functools.partial(self._silence.check, member_id, due_at, endpoints - {address}, headers)
+            check = functools.partial(self._silence.check, member_id, address, due_at, endpoints - {address}, headers)
         return await _http.send(self.pool, address, request, headers, timeout, check)
 
     async def probe(self, address: str, headers: dict[str, str], timeout: float) -> str | None:

@@ -39,7 +39,7 @@ from ordo_client._attempts import Attempts, Retry
 from ordo_client._http import AttemptError
 from ordo_client._runtime import run_blocking
 from ordo_client._session import WINDOW_SIZE, Session
-from ordo_client._silence import SilenceDetector, has_cluster_left
+from ordo_client._silence import SilenceDetector, has_cluster_left, is_frozen_follower
 from ordo_client._wire import NetworkError, Response, ResponseReader
 
 URL = os.environ["ORDO_URL"]
@@ -467,16 +467,49 @@ class FailoverTests(unittest.TestCase):
         runtime = mock.Mock()
         detector = SilenceDetector(runtime, mock.AsyncMock(return_value=self.status))
         with mock.patch("ordo_client._silence.monotonic", return_value=100) as clock:
-            detector.check(1, 99.9, {"b"}, {})
-            runtime.spawn.assert_not_called()
-            detector.check(1, 99, {"b"}, {})
-            detector.check(1, 98, {"b"}, {})
-            runtime.spawn.assert_called_once()
-            run_blocking(runtime.spawn.call_args.args[0])
-            self.assertRaises(AttemptError, detector.check, 1, 99, {"b"}, {})
+            detector.check(1, "a", 99.9, {"b"}, {})
+            runtime.try_spawn.assert_not_called()
+            detector.check(1, "a", 99, {"b"}, {})
+            detector.check(1, "a", 98, {"b"}, {})
+            self.assertEqual(2, runtime.try_spawn.call_count)
+            for call in runtime.try_spawn.call_args_list:
+                run_blocking(call.args[0])
+            self.assertRaises(AttemptError, detector.check, 1, "a", 99, {"b"}, {})
             clock.return_value = 102
-            detector.check(1, 101, {"b"}, {})
-            runtime.spawn.call_args.args[0].close()
+            detector.check(1, "a", 101, {"b"}, {})
+            for call in runtime.try_spawn.call_args_list:
+                call.args[0].close()
+
+    def test_follower_is_frozen_if_another_member_answers_a_much_later_inquiry(self) -> None:
+        cases: list[tuple[Any, float, float, bool]] = [
+            ({}, 0.1, 0.01, True),
+            ({"leader": None}, 0.1, 0.01, True),
+            ({}, 0.09, 0.01, False),
+            ({}, 0.5, 0.2, False),
+            ({"leader": 1}, 1, 0.01, False),
+            ({"backend": {"healthy": False}}, 1, 0.01, False),
+        ]
+        for change, head_start, round_trip, expected in cases:
+            self.assertEqual(expected, is_frozen_follower(1, self.status | change, head_start, round_trip), change)
+
+    def test_write_leaves_a_frozen_follower_that_the_cluster_has_not_noticed(self) -> None:
+        def freeze(request: FakeMemberHandler) -> None:
+            if "/next" in request.path or is_frozen.is_set():
+                is_frozen.set()
+                test_ended.wait()
+
+        async def request_id() -> int:
+            async with AsyncOrdoClient(self.endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+                return await client.next_id("a", idempotency_key="b")
+
+        is_frozen, test_ended = threading.Event(), threading.Event()
+        self.addCleanup(test_ended.set)
+        self.second.cluster["members"] = [{"id": 1, "term": 10}]
+        self.first.on_request = freeze
+        self.assertEqual(2, asyncio.run(request_id()))
+        is_frozen.clear()
+        with OrdoClient(self.endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            self.assertEqual(2, client.next_id("a"))
 
     def test_write_leaves_a_silent_member_that_the_cluster_has_left(self) -> None:
         async def request_id() -> int:
