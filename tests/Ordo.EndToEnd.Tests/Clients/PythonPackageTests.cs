@@ -5,6 +5,7 @@ namespace Ordo.EndToEnd.Tests.Clients;
 public sealed class PythonPackageTests(ClientPackages packages)
 {
     [Theory]
+    [InlineData("test_installation")]
     [InlineData("test_merging")]
     [InlineData("test_sequences")]
     public async Task Python_package_passes_the_tests_of_a_feature(string name)
