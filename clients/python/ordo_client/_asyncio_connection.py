@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Coroutine
 from typing import Any, TypeVar, cast
 
-from ._connection import Connection, StallTimer, to_network_error
+from ._connection import Connection, StallTimer, is_ready, to_network_error
 from ._signals import AsyncioSignal
 from ._wire import Response, ResponseReader
 
@@ -51,7 +51,11 @@ class AsyncioConnection(Connection, asyncio.Protocol):
                 return response
 
     def is_quiet(self) -> bool:
-        return not self._received and not self._is_closed and not self._transport.is_closing()
+        if self._received or self._is_closed or self._transport.is_closing():
+            return False
+        # An event loop that was blocked or stopped has not seen the end of the connection yet.
+        endpoint = self._transport.get_extra_info("socket")
+        return endpoint is not None and not is_ready(endpoint, 0, is_write=False)
 
     def close(self) -> None:
         was_closed, self._is_closed = self._is_closed, True

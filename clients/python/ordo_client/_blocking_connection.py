@@ -6,13 +6,12 @@ The socket never blocks, so that the caller can check on a silent member while i
 
 import functools
 import os
-import select
 import socket
 import ssl
 from collections.abc import Callable
 from typing import TypeVar
 
-from ._connection import Connection, StallTimer, is_from_network, to_network_error
+from ._connection import Connection, StallTimer, is_from_network, is_ready, to_network_error
 from ._wire import Response, ResponseReader
 
 T = TypeVar("T")
@@ -45,7 +44,7 @@ class BlockingConnection(Connection):
             raise
 
     def is_quiet(self) -> bool:
-        return not self._poll(0, is_write=False)
+        return not is_ready(self._socket, 0, is_write=False)
 
     def close(self) -> None:
         if hasattr(self, "_socket"):
@@ -92,14 +91,5 @@ class BlockingConnection(Connection):
             self._wait(timer, must_write)
 
     def _wait(self, timer: StallTimer, is_write: bool) -> None:
-        while not self._poll(timer.get_wait(), is_write):
+        while not is_ready(self._socket, timer.get_wait(), is_write):
             pass
-
-    def _poll(self, seconds: float, is_write: bool) -> bool:
-        # Windows has only `select`, which elsewhere fails for a file descriptor above 1,023.
-        if not hasattr(select, "poll"):
-            sockets = [self._socket]
-            return any(select.select([] if is_write else sockets, sockets if is_write else [], sockets, seconds))
-        poll = select.poll()
-        poll.register(self._socket, select.POLLOUT if is_write else select.POLLIN)
-        return bool(poll.poll(seconds * 1000))

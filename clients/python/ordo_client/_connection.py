@@ -1,5 +1,7 @@
 """What the connections of both clients have in common."""
 
+import select
+import socket
 import ssl
 from abc import ABC, abstractmethod
 from collections.abc import Callable
@@ -55,6 +57,17 @@ class Connection(ABC):
     @abstractmethod
     def close(self) -> None:
         """Closes the connection without waiting, in any state."""
+
+
+def is_ready(endpoint: socket.socket, seconds: float, is_write: bool) -> bool:
+    """Waits until a socket can be read or written, or has failed. Returns False if the time has passed."""
+    # Windows has only `select`, which elsewhere fails for a file descriptor above 1,023.
+    if not hasattr(select, "poll"):
+        sockets = [endpoint]
+        return any(select.select([] if is_write else sockets, sockets if is_write else [], sockets, seconds))
+    poll = select.poll()
+    poll.register(endpoint, select.POLLOUT if is_write else select.POLLIN)
+    return bool(poll.poll(seconds * 1000))
 
 
 def is_from_network(error: OSError) -> bool:

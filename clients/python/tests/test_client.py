@@ -17,6 +17,7 @@ import pathlib
 import pickle
 import random
 import signal
+import socket
 import ssl
 import subprocess
 import sys
@@ -283,7 +284,10 @@ class FakeMemberTests(unittest.TestCase):
                 raise errors.pop()
 
         def interrupt(request: FakeMemberHandler) -> None:
-            if request.command == method:
+            # The client repeats an interrupted release in the background, which must not cause another interrupt.
+            is_repeated = request.command == "DELETE" and request.path in paths
+            paths.add(request.path)
+            if request.command == method and not is_repeated:
                 errors.append(error_type("time limit"))
             # CPython overlooks a signal that arrives just before a thread blocks.
             while errors:
@@ -291,6 +295,7 @@ class FakeMemberTests(unittest.TestCase):
                 time.sleep(0.01)
 
         errors: list[Exception] = []
+        paths: set[str] = set()
         main_thread = threading.get_ident()
         signal.signal(signal.SIGUSR1, raise_once)
         self.member.on_request = interrupt
@@ -298,6 +303,7 @@ class FakeMemberTests(unittest.TestCase):
         gc.disable()
         self.addCleanup(gc.enable)
         for method, error_type in itertools.product(["POST", "DELETE"], [TimeoutError, OSError, LookupError]):
+            self.member.result["id"] += 1
             with self.assertRaisesRegex(error_type, "time limit"), self.client.lock("a", ttl=3600):
                 pass
 
@@ -821,6 +827,19 @@ class AsyncClientTests(unittest.IsolatedAsyncioTestCase):
         async with self.client.lock(self.name, ttl=2) as held:
             with OrdoClient(URL, timeout=TIMEOUT) as rival, rival.lock(self.name):
                 self.assertFalse(held.is_held)
+
+    async def test_connection_that_ended_while_the_event_loop_was_blocked_is_not_used(self) -> None:
+        member = FakeMember(self)
+        handlers: list[FakeMemberHandler] = []
+        member.on_request = handlers.append
+        async with AsyncOrdoClient(member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            await client.next_id("a", idempotency_key="b")
+            ((connection,),) = client._current.invoker.members.pool._idle.values()
+            self.assertTrue(connection.is_quiet())
+            handlers[0].connection.shutdown(socket.SHUT_WR)
+            deadline = time.monotonic() + TIMEOUT
+            while connection.is_quiet():
+                self.assertLess(time.monotonic(), deadline)
 
     async def test_cancellation_while_connecting_is_not_swallowed(self) -> None:
         async def read() -> None:
