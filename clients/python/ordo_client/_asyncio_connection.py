@@ -8,7 +8,7 @@ from typing import Any, TypeVar, cast
 
 from ._connection import Connection, StallTimer, is_ready, to_network_error
 from ._signals import AsyncioSignal
-from ._wire import Response, ResponseReader
+from ._wire import Exchange, Response
 
 T = TypeVar("T")
 
@@ -31,23 +31,22 @@ class AsyncioConnection(Connection, asyncio.Protocol):
         server_hostname = None if tls is None else host
         await run_timed(loop.create_connection(lambda: self, ip, port, ssl=tls, server_hostname=server_hostname), timer)
 
-    async def exchange(self, request: bytes, wait: float, timer: StallTimer) -> Response:
-        for start in range(0, len(request), SEND_BYTES):
+    async def exchange(self, exchange: Exchange, wait: float, timer: StallTimer) -> Response:
+        for start in range(0, len(exchange.request), SEND_BYTES):
             if self._transport.is_closing():
                 break
             timer.restart()
-            self._transport.write(request[start : start + SEND_BYTES])
+            self._transport.write(exchange.request[start : start + SEND_BYTES])
             while self._is_paused and not self._is_closed:
                 await self._signal.wait(timer.get_wait())
 
-        reader = ResponseReader()
         while True:
             timer.restart(wait)
             while not self._received and not self._is_closed:
                 await self._signal.wait(timer.get_wait())
             if not self._received and isinstance(self._error, OSError):
                 raise to_network_error(self._error) from self._error
-            if response := reader.feed(self._received.popleft() if self._received else b""):
+            if response := exchange.feed(self._received.popleft() if self._received else b""):
                 return response
 
     def is_quiet(self) -> bool:

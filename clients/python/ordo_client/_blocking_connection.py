@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from ._connection import Connection, StallTimer, is_from_network, is_ready, to_network_error
-from ._wire import Response, ResponseReader
+from ._wire import Exchange, Response
 
 T = TypeVar("T")
 
@@ -34,10 +34,10 @@ class BlockingConnection(Connection):
                 raise to_network_error(error) from error
             raise
 
-    async def exchange(self, request: bytes, wait: float, timer: StallTimer) -> Response:
+    async def exchange(self, exchange: Exchange, wait: float, timer: StallTimer) -> Response:
         try:
-            self._send(memoryview(request), timer)
-            return self._receive(wait, timer)
+            self._send(memoryview(exchange.request), timer)
+            return self._receive(exchange, wait, timer)
         except OSError as error:
             if is_from_network(error):
                 raise to_network_error(error) from error
@@ -69,12 +69,11 @@ class BlockingConnection(Connection):
             if data:
                 self._wait(timer, is_write=True)
 
-    def _receive(self, wait: float, timer: StallTimer) -> Response:
-        reader = ResponseReader()
+    def _receive(self, exchange: Exchange, wait: float, timer: StallTimer) -> Response:
         while True:
             timer.restart(wait)
             self._wait(timer, is_write=False)
-            if response := reader.feed(self._complete(lambda: self._socket.recv(RECEIVE_BYTES), timer)):
+            if response := exchange.feed(self._complete(lambda: self._socket.recv(RECEIVE_BYTES), timer)):
                 return response
 
     def _complete(self, operation: Callable[[], T], timer: StallTimer, is_write: bool = False) -> T:

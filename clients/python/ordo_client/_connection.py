@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from time import monotonic
 
-from ._wire import NetworkError, Response
+from ._wire import Exchange, NetworkError, Response
 
 Check = Callable[[], float]
 """Runs while its caller waits. It returns the seconds until it runs again, or ends the wait by raising."""
@@ -47,7 +47,7 @@ class Connection(ABC):
         """Connects. With TLS, the certificate must be valid for `host`."""
 
     @abstractmethod
-    async def exchange(self, request: bytes, wait: float, timer: StallTimer) -> Response:
+    async def exchange(self, exchange: Exchange, wait: float, timer: StallTimer) -> Response:
         """Sends a request, and reads its response, for which the member may take `wait` more seconds."""
 
     @abstractmethod

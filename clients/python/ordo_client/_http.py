@@ -5,11 +5,10 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from urllib.parse import urlencode
 
-from . import _wire
 from ._connection import Check, StallTimer
 from ._models import Json, LockFence
 from ._pool import ConnectionPool
-from ._wire import NetworkError, Response
+from ._wire import Exchange, NetworkError, Response
 
 
 @dataclass
@@ -44,7 +43,7 @@ async def send(
     pool: ConnectionPool, address: str, request: Request, headers: dict[str, str], timeout: float, check: Check | None
 ) -> Json:
     """Returns the body of a successful response, or raises AttemptError."""
-    message = _format(address, request, headers)
+    exchange = _create_exchange(address, request, headers)
     timer = StallTimer(timeout, check)
     try:
         connection = await pool.acquire(address, timer)
@@ -53,7 +52,7 @@ async def send(
 
     is_reusable = False
     try:
-        response = await connection.exchange(message, request.wait, timer)
+        response = await connection.exchange(exchange, request.wait, timer)
         is_reusable = response.keeps_connection
     except NetworkError as error:
         # If a NAT has forgotten this connection, each of the other idle ones would also take an attempt to fail.
@@ -71,7 +70,7 @@ def format_duration(seconds: float) -> str:
     return f"{seconds:.3f}s"
 
 
-def _format(address: str, request: Request, headers: dict[str, str]) -> bytes:
+def _create_exchange(address: str, request: Request, headers: dict[str, str]) -> Exchange:
     # Python reads every integer exactly, so a large one need not be a string.
     target = f"/v1/{request.path}?int64=number"
     query = {name: value for name, value in request.query.items() if value is not None}
@@ -86,7 +85,7 @@ def _format(address: str, request: Request, headers: dict[str, str]) -> bytes:
     headers = {"Host": address, **headers}
     if body:
         headers["Content-Type"] = "application/json"
-    return _wire.format_request(request.method, target, headers, json.dumps(body).encode() if body else b"")
+    return Exchange(request.method, target, headers, json.dumps(body).encode() if body else b"")
 
 
 def _parse(response: Response) -> Json:

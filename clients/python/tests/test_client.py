@@ -41,7 +41,7 @@ from ordo_client._http import AttemptError
 from ordo_client._runtime import run_blocking
 from ordo_client._session import WINDOW_SIZE, Session
 from ordo_client._silence import SilenceDetector, has_cluster_left, is_frozen_follower
-from ordo_client._wire import NetworkError, Response, ResponseReader
+from ordo_client._wire import Exchange, NetworkError, Response
 
 URL = os.environ["ORDO_URL"]
 TIMEOUT = 120
@@ -170,7 +170,7 @@ class ArgumentTests(unittest.TestCase):
 
 class WireTests(unittest.TestCase):
     def read(self, data: bytes, piece_size: int) -> Response | None:
-        reader = ResponseReader()
+        reader = Exchange("GET", "/", {"Host": "a"}, b"")
         pieces = [data[start : start + piece_size] for start in range(0, len(data), piece_size)]
         return next(filter(None, map(reader.feed, [*pieces, b""])))
 
@@ -198,8 +198,10 @@ class WireTests(unittest.TestCase):
             b"Transfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0\r\n\r\n",
             bytes(100_000),
         ]:
-            self.assertRaises(NetworkError, ResponseReader().feed, b"HTTP/1.1 200 OK\r\n" + rest)
-        self.assertRaises(NetworkError, ResponseReader().feed, b"SSH-2.0\r\n\r\n")
+            self.assertRaises(
+                NetworkError, Exchange("GET", "/", {"Host": "a"}, b"").feed, b"HTTP/1.1 200 OK\r\n" + rest
+            )
+        self.assertRaises(NetworkError, Exchange("GET", "/", {"Host": "a"}, b"").feed, b"SSH-2.0\r\n\r\n")
 
 
 class RetryTests(unittest.TestCase):

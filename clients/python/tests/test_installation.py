@@ -9,6 +9,8 @@ import tempfile
 import unittest
 import uuid
 
+import h11
+
 PACKAGE = pathlib.Path(__file__).parent.parent
 PROGRAM = """
 import importlib.resources, sys
@@ -36,9 +38,10 @@ class InstallationTests(unittest.TestCase):
     def install_and_call(self, source: object) -> None:
         target = tempfile.mkdtemp(dir=self.folder)
         # The build tools come from the system, so that the test needs no network.
-        options = ["--no-index", "--no-build-isolation", "--no-cache-dir", "--target", target]
+        options = ["--no-index", "--no-deps", "--no-build-isolation", "--no-cache-dir", "--target", target]
         self.run_program(sys.executable, "-m", "pip", "install", *options, source)
-        # With -I and -S, Python finds only the standard library and the installed package.
+        # With -I and -S, Python finds only the standard library, the installed package and its one dependency.
+        shutil.copytree(pathlib.Path(h11.__file__).parent, pathlib.Path(target, "h11"))
         program = [sys.executable, "-I", "-S", "-c", PROGRAM, target, os.environ["ORDO_URL"], uuid.uuid4().hex]
         self.assertEqual("1", self.run_program(*program))
 

@@ -37,7 +37,7 @@ public sealed class ClientPackages : IDisposable
 
     public Task InstallAsync()
     {
-        Python.RequirePackages("httpx", "build", "setuptools", "wheel", "ensurepip");
+        Python.RequirePackages("h11", "httpx", "build", "setuptools", "wheel", "ensurepip");
         Prerequisite.Require(Directory.Exists(NodeModules), "the npm packages of clients/typescript");
         lock (_lock)
         {
