@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Ordo.EndToEnd.Tests.Clients;
 
 public sealed class ClientPackageTests(ClientPackages packages)
@@ -46,6 +48,7 @@ public sealed class ClientPackageTests(ClientPackages packages)
         var environment = new Dictionary<string, string>
         {
             ["ORDO_URL"] = $"http://{cluster.GetMemberClient(1).ApiAddress}",
+            ["ORDO_TEST_SEED"] = TestSeed.Get().ToString(CultureInfo.InvariantCulture),
         };
         (await TestChildProcess.RunAsync(cluster.WorkingDirectory, program, arguments, environment)).AssertSuccess();
     }
