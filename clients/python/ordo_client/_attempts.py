@@ -23,10 +23,10 @@ class SessionEndedError(Exception):
 class Attempts:
     """The attempts of one request, and what they prove about its outcome."""
 
-    def __init__(self, retry: Retry) -> None:
+    def __init__(self, retry: Retry, is_in_doubt: bool = False) -> None:
         self.retry = retry
         self._is_awaiting_response = False
-        self._is_in_doubt = False
+        self._is_in_doubt = is_in_doubt
         self._latest: dict[str, AttemptError] = {}
 
     @property
@@ -70,8 +70,8 @@ class Attempts:
             if was_sent and failure.kind != "unavailable" and self.retry is not Retry.HARMLESS:
                 self._is_in_doubt = True
             return None
-        if failure.is_missing_route and self._is_in_doubt:
-            return None  # Only a newer member can tell the outcome.
+        if failure.is_missing_route and self._is_in_doubt and self.retry is Retry.IN_SESSION:
+            return None  # Only a newer member can tell the outcome. With keys, single requests can too.
         if failure.code == "response-quota-exceeded":
             return None
         if failure.code == "cluster-mismatch" and not all(map(self._is_in_other_cluster, addresses)):
@@ -81,8 +81,9 @@ class Attempts:
             self._is_in_doubt = False  # The rejection applies to all attempts.
         return outcome_unknown(f"Its retry was rejected. {failure}") if self._is_in_doubt else _rejected(failure)
 
-    def to_timeout_error(self) -> OrdoError:
-        latest = self._latest.copy()
+    def to_timeout_error(self, recent_failures: dict[str, AttemptError] | None = None) -> OrdoError:
+        """The recent failures of other requests explain the timeout of a request that had to wait for them."""
+        latest = (self._latest or recent_failures or {}).copy()
         reasons = [f"{address}: {failure}" for address, failure in latest.items()]
         detail = " ".join(["No member returned a result in time.", *reasons])
         if self.may_have_taken_effect:

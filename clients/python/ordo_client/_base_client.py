@@ -32,7 +32,8 @@ class BaseClient:
         Args:
             connection_string: "HOST:PORT,HOST:PORT" or "Endpoints=https://HOST:PORT;Token=TOKEN". The client discovers
                 the other members. All use TLS if one endpoint does, or if you pass a certificate.
-            token: The bearer token, or a function that returns the current one without blocking, in any thread.
+            token: The bearer token, or a function that returns the current one without blocking, in any thread. With
+                a function, calls do not share requests.
             token_file: A file with the bearer token, instead of `token`. The client reads it for each attempt, and
                 keeps the last token while the file is missing or empty.
             ca_certificate: A PEM file with the CAs that verify the members, instead of the system's trust store.

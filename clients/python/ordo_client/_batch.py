@@ -21,7 +21,9 @@ class Caller:
         """The driver notifies it once the caller's wait has ended."""
         self.is_waiting = True
         self.outcome: Json | OrdoError | None = None
-        """If it is still None after the wait, the request had no effect, and the caller must send it alone."""
+        """If it is still None after the wait, the caller must send its request alone."""
+        self.is_in_doubt = False
+        """Whether the request that it must send alone may have taken effect already. It then has a key."""
 
     def end(self, outcome: Json | OrdoError | None) -> None:
         if self.is_waiting:
@@ -68,9 +70,9 @@ class Batch:
         self.attempts.begin()
         return codec.merge(self.kind, [caller.request for caller in callers])
 
-    def time_out(self, caller: Caller) -> None:
+    def time_out(self, caller: Caller, recent_failures: dict[str, AttemptError] | None = None) -> None:
         if caller.is_waiting:
-            caller.end(self.attempts.to_timeout_error())
+            caller.end(self.attempts.to_timeout_error(recent_failures))
 
     def complete(self, response: Json) -> None:
         shares = codec.split(self.kind, [caller.request for caller in self.callers], response)
@@ -81,6 +83,12 @@ class Batch:
             caller.end(self.attempts.to_error_of_part(share) if isinstance(share, AttemptError) else share)
 
     def fail(self, error: OrdoError) -> None:
+        if self.attempts.retry is Retry.BY_KEY and self.attempts.has_missed_route and len(self.callers) > 1:
+            # The cluster recognizes a key in any request, so these calls can be regrouped even after an effect.
+            for caller in self.callers:
+                caller.is_in_doubt = self.attempts.may_have_taken_effect
+                caller.end(None)
+            return
         if isinstance(error, OrdoRejectedError) and error.code in SEPARABLE_REJECTIONS and len(self.callers) > 1:
             self.dissolve()
             return

@@ -59,15 +59,24 @@ class Invoker:
         # A cleanup must not delay its caller for long, but allows for one frozen member.
         self._cleanups = CallQueue(runtime, min(settings.timeout, 2 * settings.stall_timeout))
         self.is_closed = False
+        self.recent_failures: dict[str, AttemptError] = {}
+        """The failure at each address that has made a request fail over, since the last attempt that succeeded."""
 
-    async def call(self, request: Request, retry: Retry = Retry.HARMLESS, started_at: float | None = None) -> Json:
+    async def call(
+        self,
+        request: Request,
+        retry: Retry = Retry.HARMLESS,
+        started_at: float | None = None,
+        is_in_doubt: bool = False,
+    ) -> Json:
         """Sends a request that the member answers at once. In a burst, it waits for its turn."""
         async with self.calls.admit(started_at) as deadline:
-            return await self.execute(request, deadline, Attempts(retry))
+            return await self.execute(request, deadline, Attempts(retry, is_in_doubt))
 
     async def execute(self, request: Request, deadline: float, attempts: Attempts) -> Json:
         """Sends a request whose turn has come."""
-        self.check_usable()
+        if not attempts.may_have_taken_effect:  # Otherwise, the error would wrongly mean that nothing was sent.
+            self.check_usable()
         if attempts.retry is Retry.IN_SESSION:
             return await self._send_in_session(request, deadline, attempts)
         return await self.send(request, deadline, attempts)
@@ -118,7 +127,9 @@ class Invoker:
                 was_sent = True
                 content = request if request.get_content is None else request.get_content()
                 attempt = dataclasses.replace(content, body=content.body | get_session_fields())
-                return await self.members.send(address, attempt, credentials, get_timeout())
+                response = await self.members.send(address, attempt, credentials, get_timeout())
+                self.recent_failures.clear()
+                return response
             except AttemptError as failure:
                 # The attempt had no effect, and the member works. A token can expire during a long poll.
                 if failure.code == "unauthenticated" and token_retries < MAX_TOKEN_RETRIES:
@@ -130,10 +141,11 @@ class Invoker:
                 if error := attempts.record(address, failure, was_sent, self.members.addresses):
                     raise error from None
                 if failure.code != "response-quota-exceeded":
+                    self.recent_failures[address] = failure
                     self.members.fail_over(address)
             await self.runtime.sleep(delay)
             token = self._refresh_token(token)
-        raise attempts.to_timeout_error()
+        raise attempts.to_timeout_error(self.recent_failures)
 
     def check_usable(self) -> None:
         self.check_open()
@@ -175,6 +187,8 @@ class Invoker:
                 finally:
                     session.complete_request(number)
             await self.runtime.sleep(delay)
+        if self.recent_failures:
+            raise Attempts(Retry.HARMLESS).to_timeout_error(self.recent_failures)
         raise OrdoUnavailableError(
             "The request had no effect. Earlier calls used up its timeout, or the cluster keeps evicting the client's "
             "session. Check the cluster's health and the user's quota."

@@ -21,6 +21,8 @@ from ._signals import Signal
 
 ROUTE_RETRY_INTERVAL = 60
 """The seconds for which the client forms no groups after a member has lacked their route."""
+MIN_GRACE_TIME = 0.05
+"""The seconds that the sender has to read a response once the timeout of a caller has passed."""
 
 
 class Sender:
@@ -42,7 +44,8 @@ class Merger:
 
     async def call(self, request: Request, retry: Retry) -> Json:
         """Sends a request for numbers or a message, and returns the response that it would get on its own."""
-        kind = codec.classify(request)
+        # A token function must run in the context of each caller, because it can depend on that caller's user.
+        kind = None if self._invoker.settings.has_token_function else codec.classify(request)
         lacks_route = kind is not None and kind.form == "group" and monotonic() < self._groups_resume_at
         if kind is None or lacks_route or sys.is_finalizing():
             return await self._invoker.call(request, retry)
@@ -68,7 +71,7 @@ class Merger:
             self._forget_unstarted_sender(kind)
             raise
         if caller.outcome is None:
-            return await self._invoker.call(request, retry, caller.started_at)
+            return await self._invoker.call(request, retry, caller.started_at, caller.is_in_doubt)
         if isinstance(caller.outcome, OrdoError):
             self._forget_unstarted_sender(kind)
             raise caller.outcome
@@ -101,9 +104,13 @@ class Merger:
             remaining = max(caller.started_at, starts_at) + self._invoker.settings.timeout - monotonic()
             if remaining > 0:
                 await caller.signal.wait(remaining)
-            else:
-                with self._lock:
-                    batch.time_out(caller)
+                continue
+            if batch.attempts.may_have_taken_effect:
+                # After a pause of this process, the response may have arrived long ago. A caller that is late has
+                # seen such a pause, so it waits longer for the sender.
+                await caller.signal.wait(min(max(MIN_GRACE_TIME, -remaining), self._invoker.settings.stall_timeout))
+            with self._lock:
+                batch.time_out(caller, self._invoker.recent_failures)
 
     async def _run(self, sender: Sender) -> None:
         sender.has_started = True
@@ -149,7 +156,7 @@ class Merger:
         except BatchAbandonedError:
             pass
         except Exception:
-            # The token function can raise anything. Each caller gets that error itself when it sends its request.
+            # For example, the client is closed. Each caller gets that error itself when it sends its request.
             logger.debug("Failed to send a batch.", exc_info=True)
         finally:
             self._dissolve(batch)

@@ -44,6 +44,8 @@ class Settings:
         if token is not None and embedded_token is not None:
             raise ValueError("Invalid token, because connection_string has one too. Remove one of them.")
         self._token = embedded_token or token
+        self.has_token_function = callable(token)
+        """Such a function can return another user's token for each caller."""
         if token_file is not None:
             if self._token is not None:
                 raise ValueError("Invalid token_file, because a token is set too. Remove one of them.")

@@ -8,7 +8,9 @@ import functools
 import gc
 import itertools
 import os
+import pathlib
 import random
+import tempfile
 import threading
 import time
 import unittest
@@ -30,6 +32,7 @@ from ordo_client._http import AttemptError, Request
 from ordo_client._invoker import Invoker
 from ordo_client._merger import Merger
 from ordo_client._runtime import run_blocking
+from ordo_client._signals import BlockingSignal
 
 Call = Callable[[Any, str], Any]
 """Calls a client. The text is the prefix of all names."""
@@ -193,12 +196,54 @@ class ConcurrentCallTests(unittest.IsolatedAsyncioTestCase):
                 ids += await asyncio.gather(*(self.client.next_id(self.name, idempotency_key=key) for key in keys))
         self.assertEqual((list(range(1, 9)), 1), (sorted(ids), len(groups)))
 
-    async def test_each_caller_gets_the_error_of_the_token_function(self) -> None:
-        get_token = mock.Mock(side_effect=LookupError)
-        async with AsyncOrdoClient(URL, token=get_token, timeout=TIMEOUT) as client:
-            with mock.patch.object(client._current.merger, "_lone_calls", mock.MagicMock(__contains__=lambda *_: True)):
+    async def test_keyed_calls_of_a_lost_group_are_sent_singly_and_stay_in_doubt(self) -> None:
+        async def send(pool: Any, address: str, request: Request, *arguments: Any) -> Any:
+            if request.path.endswith("-group"):
+                raise failures.pop(0)
+            if request.body.get("idempotencyKey") == "c":
+                raise AttemptError("rejected", "", "forbidden")
+            return await original(pool, address, request, *arguments)
+
+        original, failures = _http.send, [LOST_RESPONSE, MISSING_ROUTE]
+        with mock.patch.object(_http, "send", send):
+            calls = [self.client.next_id(self.name, idempotency_key=key) for key in "abc"]
+            *ids, error = await asyncio.gather(*calls, return_exceptions=True)
+        self.assertCountEqual([1, 2], ids)
+        self.assertIsInstance(error, OrdoOutcomeUnknownError)
+
+    async def test_each_call_has_the_token_of_its_own_context(self) -> None:
+        async def call(name: str) -> None:
+            user.set(name)
+            await client.next_id("a", idempotency_key=name)
+
+        user: contextvars.ContextVar[str] = contextvars.ContextVar("user")
+        member = FakeMember(self)
+        requests: list[tuple[str | None, str]] = []
+        member.on_request = lambda request: requests.append(
+            (request.body.get("idempotencyKey"), request.headers["Authorization"])
+        )
+        async with AsyncOrdoClient(member.address, token=user.get, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            await asyncio.gather(*map(call, "abc"))
+        self.assertCountEqual([(name, f"Bearer {name}") for name in "abc"], [pair for pair in requests if pair[0]])
+
+    async def test_calls_with_a_token_file_are_merged(self) -> None:
+        path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        path.write_text("secret")
+        member = FakeMember(self)
+        paths: list[str] = []
+        member.on_request = lambda request: paths.append(request.path)
+        member.result["results"] = [{"next": {"first": 1, "last": 1}}] * 2
+        async with AsyncOrdoClient(member.address, token_file=path, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            await asyncio.gather(*(client.next_id("a", idempotency_key=key) for key in "abc"))
+        self.assertEqual(1, sum("/next-group" in path for path in paths))
+
+    async def test_caller_without_an_attempt_learns_why_the_others_failed(self) -> None:
+        send = mock.AsyncMock(side_effect=AttemptError("unavailable", "Check ca_certificate."))
+        with mock.patch.object(_http, "send", send):
+            async with AsyncOrdoClient(URL, timeout=0.5) as client:
                 errors = await asyncio.gather(*(client.next_id("a") for _ in range(3)), return_exceptions=True)
-        self.assertEqual([LookupError] * 3, [type(error) for error in errors])
+        for error in errors:
+            self.assertRegex(repr(error), "^OrdoUnavailableError.*Check ca_certificate")
 
 
 class ThreadTests(unittest.TestCase):
@@ -256,6 +301,32 @@ class ThreadTests(unittest.TestCase):
         self.enterContext(mock.patch.object(client._current.invoker.runtime, "idle_time", 0))
         self.enterContext(mock.patch("ordo_client._signals.BlockingSignal.wait", mock.AsyncMock(side_effect=expire)))
         self.assertRaises(OrdoOutcomeUnknownError, client.next_id, "a")
+
+    def test_caller_gets_its_response_after_a_pause_of_the_process(self) -> None:
+        client = self.enterContext(OrdoClient(self.member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT))
+        self.block_lone_call(client)
+        is_sent, may_respond = threading.Event(), threading.Event()
+        self.addCleanup(may_respond.set)
+
+        def hold(request: FakeMemberHandler) -> None:
+            if "/next" in request.path:
+                is_sent.set()
+                may_respond.wait()
+
+        async def wait(signal: BlockingSignal, seconds: float) -> bool:
+            if clock.side_effect is time.monotonic:
+                self.assertTrue(is_sent.wait(TIMEOUT))
+                clock.side_effect = lambda: time.monotonic() + 2 * TIMEOUT
+                return False
+            may_respond.set()
+            return await original(signal, seconds)
+
+        original = BlockingSignal.wait
+        self.member.on_request = hold
+        clock = self.enterContext(mock.patch("ordo_client._merger.monotonic", side_effect=time.monotonic))
+        self.enterContext(mock.patch.object(client._current.invoker.runtime, "idle_time", 0))
+        self.enterContext(mock.patch.object(BlockingSignal, "wait", wait))
+        self.assertEqual(1, client.next_id("a"))
 
 
 class MergingPropertyTests(unittest.TestCase):

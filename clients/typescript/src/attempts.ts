@@ -8,6 +8,9 @@ import { AttemptError } from './transport.js';
  */
 export type Retry = 'harmless' | 'by-key' | 'in-session';
 
+/** The latest failure at each address. */
+export type Failures = ReadonlyMap<string, AttemptError>;
+
 const sessionLosses = ['session-not-found', 'response-discarded'];
 
 /** The session has ended, or a copy of this process uses it. No attempt of the request is ever executed in it. */
@@ -17,15 +20,15 @@ export class SessionLostError extends Error {}
 export class Attempts {
   /** Whether a member has answered that it does not have the request's route. */
   hasMetMissingRoute = false;
-  /** The attempts to create the request's session. They explain a timeout before the first attempt of its own. */
-  sessionCreation: Attempts | undefined;
-  /** Whether a failed attempt may have taken effect. */
-  private isInDoubt = false;
   /** Whether the latest attempt was sent, and has not failed. */
   private hasLiveAttempt = false;
   private readonly latest = new Map<string, AttemptError>();
 
-  constructor(private readonly retry: Retry) {}
+  /** @param isInDoubt Whether a failed attempt may have taken effect. */
+  constructor(
+    private readonly retry: Retry,
+    private isInDoubt = false,
+  ) {}
 
   get mayHaveTakenEffect(): boolean {
     return this.isInDoubt || this.hasLiveAttempt;
@@ -56,8 +59,8 @@ export class Attempts {
     }
     if (failure.kind !== 'rejected' || failure.code === 'response-quota-exceeded') return undefined;
     this.hasMetMissingRoute ||= failure.isMissingRoute;
-    // Only a newer member can tell what has become of the earlier attempt.
-    if (failure.isMissingRoute && this.mayHaveTakenEffect) return undefined;
+    // Only a newer member can tell what has become of the earlier attempt. With keys, single requests can too.
+    if (failure.isMissingRoute && this.mayHaveTakenEffect && this.retry === 'in-session') return undefined;
     const isInOtherCluster = (other: string) => this.latest.get(other)?.code === 'cluster-mismatch';
     if (isInOtherCluster(address) && !addresses.every(isInOtherCluster)) return undefined;
 
@@ -82,14 +85,14 @@ export class Attempts {
     return this.mayHaveTakenEffect ? outcomeUnknown('The call was aborted.', { cause: signal.reason }) : signal.reason;
   }
 
-  toTimeoutError(): Error {
-    if (this.latest.size === 0 && !this.mayHaveTakenEffect && this.sessionCreation)
-      return this.sessionCreation.toTimeoutError();
-    const reasons = [...this.latest].map(([address, failure]) => `${address}: ${failure.message}`);
+  /** @param recentFailures Those of other requests. They explain the timeout of a request that had to wait for them. */
+  toTimeoutError(recentFailures: Failures): Error {
+    const failures = this.latest.size > 0 ? this.latest : recentFailures;
+    const reasons = [...failures].map(([address, failure]) => `${address}: ${failure.message}`);
     const detail = ['No member returned a result in time.', ...reasons].join(' ');
     if (this.mayHaveTakenEffect) return outcomeUnknown(detail);
     // After a restore, some of the old addresses may be gone for good.
-    const responses = [...this.latest.values()].filter((failure) => failure.isFromMember);
+    const responses = [...failures.values()].filter((failure) => failure.isFromMember);
     const isMismatch = responses.length > 0 && responses.every(({ code }) => code === 'cluster-mismatch');
     return isMismatch ? new OrdoRejectedError(detail, 'cluster-mismatch') : new OrdoUnavailableError(detail);
   }

@@ -1,3 +1,4 @@
+import type { Failures } from './attempts.js';
 import type { Batch, Caller } from './batch.js';
 
 /** Ends the wait of each caller of a batch at that caller's own deadline. */
@@ -10,6 +11,7 @@ export class BatchTimer {
   constructor(
     private readonly batch: Batch,
     private readonly timeoutMs: number,
+    private readonly recentFailures: Failures,
     private getProgressAt: () => number,
   ) {
     this.check();
@@ -39,7 +41,7 @@ export class BatchTimer {
         this.timer = setTimeout(() => setImmediate(() => this.check()), Math.ceil(remainingMs));
         return;
       }
-      this.batch.timeOut(caller);
+      this.batch.timeOut(caller, this.recentFailures);
     }
   }
 

@@ -1,4 +1,4 @@
-import { Attempts, type Retry } from './attempts.js';
+import { Attempts, type Failures, type Retry } from './attempts.js';
 import { maxCallers, merge, split, type BatchKind, type Write } from './batch-codec.js';
 import { copyError, OrdoOutcomeUnknownError } from './errors.js';
 import type { RangeResponse } from './responses.js';
@@ -56,9 +56,10 @@ export class Batch {
   constructor(
     readonly kind: BatchKind,
     first: Caller,
+    isInDoubt = false,
   ) {
     this.retry = getRetry(first.write);
-    this.attempts = new Attempts(this.retry);
+    this.attempts = new Attempts(this.retry, isInDoubt);
     this.tryAdd(first);
   }
 
@@ -124,14 +125,15 @@ export class Batch {
     if (signal?.aborted) this.drop(caller, this.attempts.toAbortError(signal));
   }
 
-  timeOut(caller: Caller): void {
-    this.drop(caller, this.attempts.toTimeoutError());
+  timeOut(caller: Caller, recentFailures: Failures): void {
+    this.drop(caller, this.attempts.toTimeoutError(recentFailures));
   }
 
-  /** Moves each waiting caller into a batch of its own. No attempt may have taken effect. */
+  /** Moves each waiting caller into a batch of its own. Without keys, no attempt may have taken effect. */
   split(): Batch[] {
-    if (this.attempts.mayHaveTakenEffect) throw new Error('A batch whose outcome is unknown must not be split.');
-    return this.waiting.map((caller) => new Batch(this.kind, caller));
+    const isInDoubt = this.attempts.mayHaveTakenEffect;
+    if (isInDoubt && this.retry !== 'by-key') throw new Error('A batch whose outcome is unknown must not be split.');
+    return this.waiting.map((caller) => new Batch(this.kind, caller, isInDoubt));
   }
 
   private get writes(): Write[] {

@@ -24,7 +24,8 @@ interface Queue {
  * Lets each caller join the open batch of its sequence or topic.
  *
  * A batch is open until the batch before it has ended. Without one, it is sent at once. The client therefore never
- * delays a request to fill a batch.
+ * delays a request to fill a batch. A batch needs no timer before its turn, because the batch before it has an earlier
+ * deadline.
  */
 export class Batcher {
   private readonly queues = new Map<string, Queue>();
@@ -33,7 +34,8 @@ export class Batcher {
   constructor(private readonly invoker: Invoker) {}
 
   write(write: Write): Promise<RangeResponse> {
-    const kind = classify(write);
+    // A token function must run in the context of each caller, because it can depend on that caller's user.
+    const kind = this.invoker.settings.hasTokenFunction ? undefined : classify(write);
     if (!kind || (kind === 'group' && this.areGroupsPaused)) return this.invoker.call(write, getRetry(write));
     write.signal?.throwIfAborted();
     this.invoker.checkOpen();
@@ -75,8 +77,7 @@ export class Batcher {
     } catch (error) {
       if (error instanceof OrdoRejectedError) queue.answeredAt = performance.now();
       if (batch.attempts.hasMetMissingRoute) this.groupsPausedUntil = performance.now() + groupPauseMs;
-      // A member without the route for groups also answers `invalid`.
-      if (batch.isMerged && isRejection(error, ...partialRejections) && !batch.attempts.mayHaveTakenEffect) {
+      if (shouldSplit(batch, error)) {
         await this.sendSingly(queue, batch);
       } else {
         batch.fail(error);
@@ -96,9 +97,9 @@ export class Batcher {
   }
 
   private async request(queue: Queue, batch: Batch): Promise<object> {
-    const { calls, settings } = this.invoker;
+    const { calls, settings, recentFailures } = this.invoker;
     const queuedAt = performance.now();
-    const timer = new BatchTimer(batch, settings.timeoutMs, () =>
+    const timer = new BatchTimer(batch, settings.timeoutMs, recentFailures, () =>
       Math.max(queue.answeredAt, calls.getLastSuccessAfter(queuedAt)),
     );
     try {
@@ -112,4 +113,12 @@ export class Batcher {
       timer.stop();
     }
   }
+}
+
+function shouldSplit({ isMerged, retry, attempts }: Batch, error: unknown): boolean {
+  if (!isMerged) return false;
+  // The cluster recognizes a key in any request, so these calls can be regrouped even if they may have taken effect.
+  if (retry === 'by-key' && attempts.hasMetMissingRoute) return true;
+  // A member without the route for groups also answers `invalid`.
+  return isRejection(error, ...partialRejections) && !attempts.mayHaveTakenEffect;
 }

@@ -18,6 +18,8 @@ const maxTokenRetries = 3;
 /** Retries requests on all members. Deadlines are values of `performance.now()`. */
 export class Invoker {
   readonly calls: CallQueue;
+  /** The failure at each address that has made a request fail over, since the last attempt that succeeded. */
+  readonly recentFailures = new Map<string, AttemptError>();
   private readonly transport: Transport;
   private readonly members: Members;
   private readonly cleanups: CallQueue;
@@ -35,14 +37,13 @@ export class Invoker {
 
   /** Sends a request that the member answers at once. In a burst, it waits for its turn. */
   call<T>(request: Request, retry: Retry = 'harmless'): Promise<T> {
-    return this.calls.run((deadline) => {
-      this.checkOpen();
-      return this.sendNow<T>(request, deadline, retry);
-    }, request.signal);
+    return this.calls.run((deadline) => this.sendNow<T>(request, deadline, retry), request.signal);
   }
 
   /** Sends a request that has its turn in `calls`. */
   sendNow<T>(request: Request, deadline: number, retry: Retry): Promise<T> {
+    // The error of a closed client would wrongly mean that the request had no effect.
+    if (!request.attempts?.mayHaveTakenEffect) this.checkOpen();
     return retry === 'in-session' ? this.sendInSession<T>(request, deadline) : this.send<T>(request, deadline, retry);
   }
 
@@ -88,7 +89,9 @@ export class Invoker {
         const content = { session: getSession?.(), ...request, ...request.seal?.() };
         attempts.throwIfAborted(request.signal);
         wasSent = true;
-        return await attempts.track(this.members.send<T>(address, content, credentials, getTimeout()));
+        const response = await attempts.track(this.members.send<T>(address, content, credentials, getTimeout()));
+        this.recentFailures.clear();
+        return response;
       } catch (failure) {
         if (!(failure instanceof AttemptError)) throw failure;
         // The attempt had no effect, and the member works. A token can expire during a long poll.
@@ -104,13 +107,16 @@ export class Invoker {
         const error = attempts.record(address, failure, wasSent, this.members.addresses);
         if (error) throw error;
         attempts.throwIfAborted(request.signal);
-        if (failure.code !== 'response-quota-exceeded') this.members.failOver(address);
+        if (failure.code !== 'response-quota-exceeded') {
+          this.recentFailures.set(address, failure);
+          this.members.failOver(address);
+        }
       }
       await sleep(delayMs, request.signal);
       attempts.throwIfAborted(request.signal);
       token = this.refreshToken(token);
     }
-    throw attempts.toTimeoutError();
+    throw attempts.toTimeoutError(this.recentFailures);
   }
 
   async close(): Promise<void> {
@@ -141,7 +147,7 @@ export class Invoker {
   private async sendInSession<T>(request: Request, deadline: number): Promise<T> {
     const nonce = createNonce();
     for (const delayMs of delaysUntil(deadline)) {
-      const session = this.session ?? (await this.createSession(deadline, request));
+      const session = this.session ?? (await this.createSession(deadline, request.signal));
       const number = session.beginRequest();
       if (number !== undefined) {
         try {
@@ -157,27 +163,30 @@ export class Invoker {
       await sleep(delayMs, request.signal);
       request.signal?.throwIfAborted();
     }
+    if (this.recentFailures.size > 0) throw this.toUnsentError();
     throw new OrdoUnavailableError(
       "The request had no effect. Earlier calls used up its timeout, or the cluster keeps evicting the client's " +
         "session. Check the cluster's health and the user's quota.",
     );
   }
 
-  private async createSession(deadline: number, write: Request): Promise<Session> {
-    const { signal } = write;
-    await this.sessionMutex.acquire(signal);
+  private async createSession(deadline: number, signal?: AbortSignal): Promise<Session> {
+    // The holder can have a later deadline, because a batch does not take its turn in the order of the calls.
+    if (!(await this.sessionMutex.acquire(signal, deadline))) throw this.toUnsentError();
     try {
       if (this.session === undefined) {
-        const attempts = new Attempts('harmless');
-        if (write.attempts) write.attempts.sessionCreation = attempts;
-        const creation: Request = { method: 'POST', path: 'sessions', signal, attempts };
-        const { id } = await this.send<{ id: string }>(creation, deadline);
+        const { id } = await this.send<{ id: string }>({ method: 'POST', path: 'sessions', signal }, deadline);
         this.session = new Session(id);
       }
       return this.session;
     } finally {
       this.sessionMutex.release();
     }
+  }
+
+  /** Returns the error of a request that has used up its timeout without any effect. */
+  private toUnsentError(): Error {
+    return new Attempts('harmless').toTimeoutError(this.recentFailures);
   }
 }
 

@@ -20,6 +20,8 @@ export class Settings {
   readonly stallTimeoutMs: number;
   /** It is undefined without TLS. */
   readonly secureContext: SecureContext | undefined;
+  /** Such a function can return another user's token for each caller. */
+  readonly hasTokenFunction: boolean;
   readonly #token: ClientOptions['token'];
   readonly #allowInsecureToken: boolean;
 
@@ -46,6 +48,7 @@ export class Settings {
       throw new RangeError('Invalid token, because connectionString has one too. Remove one of them.');
     }
     this.#token = token ?? options.token;
+    this.hasTokenFunction = typeof options.token === 'function';
     if (options.tokenFile !== undefined) {
       if (this.#token !== undefined) {
         throw new RangeError('Invalid tokenFile, because a token is set too. Remove one of them.');

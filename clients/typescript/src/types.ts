@@ -1,6 +1,6 @@
 /** The credentials and timeouts of a client. */
 export interface ClientOptions {
-  /** The bearer token, or a function that returns the current one. */
+  /** The bearer token, or a function that returns the current one. With a function, calls do not share requests. */
   token?: string | (() => string);
   /**
    * The path of a file with the bearer token, instead of `token`. The client reads it for each attempt, and keeps the

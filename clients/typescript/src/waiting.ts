@@ -1,10 +1,10 @@
-import { setTimeout } from 'node:timers/promises';
+import * as timers from 'node:timers/promises';
 
 const maxConcurrentCalls = 64;
 
 /** Waits, but returns early if the signal aborts. The caller decides what that means. */
 export async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-  await setTimeout(Math.max(0, milliseconds), undefined, { signal }).catch(() => {});
+  await timers.setTimeout(Math.max(0, milliseconds), undefined, { signal }).catch(() => {});
 }
 
 /** Keeps a burst of calls from opening a connection each. */
@@ -39,21 +39,32 @@ export class Semaphore {
 
   constructor(private available: number) {}
 
-  async acquire(signal?: AbortSignal): Promise<void> {
+  /** Returns false if the deadline has passed first. It is a value of `performance.now()`. */
+  async acquire(signal?: AbortSignal, deadline?: number): Promise<boolean> {
     signal?.throwIfAborted();
     if (this.available > 0) {
       this.available--;
-      return;
+      return true;
     }
-    await new Promise<void>((resolve, reject) => {
-      const admit = () => {
+    return await new Promise<boolean>((resolve, reject) => {
+      const leave = () => {
+        this.waiters.delete(admit);
         signal?.removeEventListener('abort', abort);
-        resolve();
+        clearTimeout(timer);
+      };
+      const admit = () => {
+        leave();
+        resolve(true);
+      };
+      const expire = () => {
+        leave();
+        resolve(false);
       };
       const abort = () => {
-        this.waiters.delete(admit);
+        leave();
         reject(signal?.reason);
       };
+      const timer = deadline === undefined ? undefined : setTimeout(expire, Math.max(0, deadline - performance.now()));
       signal?.addEventListener('abort', abort, { once: true });
       this.waiters.add(admit);
     });
@@ -62,7 +73,6 @@ export class Semaphore {
   release(): void {
     const [admit] = this.waiters;
     if (admit) {
-      this.waiters.delete(admit);
       admit();
     } else {
       this.available++;

@@ -1,10 +1,11 @@
 // Tests how merged calls fail. Fake members let each test decide when and how a request ends.
 import assert from 'node:assert/strict';
-import { EventEmitter, on } from 'node:events';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { EventEmitter, on, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
-import { OrdoRejectedError } from 'ordo-client';
-import { connectToFake, reject, timeoutMs, type Body } from './fakes.js';
+import { OrdoClient, OrdoRejectedError } from 'ordo-client';
+import { connectToFake, healthyCluster, listen, reject, timeoutMs, timeouts, type Body } from './fakes.js';
 
 interface Received {
   path: string;
@@ -214,4 +215,76 @@ test('a group with an unknown outcome waits for a member that has its route', as
 
   assert.deepEqual([retry.path, retry.body], ['/v1/sequences/a/next-group', first.body]);
   assert.deepEqual(await results, ['R1', 'R2']);
+});
+
+test('the keyed calls of a lost group are sent singly without its route, and stay in doubt', async (context) => {
+  const { client, receive } = await connect(context);
+  const results = settle(...['1', '2'].map((idempotencyKey) => client.nextId('a', { idempotencyKey })));
+  (await receive()).response.destroy();
+  answerMissingRoute(await receive());
+  for (const request of [await receive(), await receive()]) {
+    assert.equal(request.path, '/v1/sequences/a/next');
+    if (request.body.idempotencyKey === '1') answer(request, range(1));
+    else reject(request.response, 'forbidden');
+  }
+  assert.deepEqual(await results, [1n, 'outcome-unknown']);
+});
+
+test('each call has the token of its own context', async (context) => {
+  const tokens: Record<string, string | undefined> = {};
+  const address = await listen(context, ({ body, headers }, response) => {
+    if (body.idempotencyKey) tokens[body.idempotencyKey] = headers.authorization;
+    response.end(JSON.stringify({ ...healthyCluster, ...range(1) }));
+  });
+  const user = new AsyncLocalStorage<string>();
+  const client = new OrdoClient(address, { ...timeouts, token: () => user.getStore()! });
+  await Promise.all(['a', 'b'].map((name) => user.run(name, () => client.nextId('a', { idempotencyKey: name }))));
+  assert.deepEqual(tokens, { a: 'Bearer a', b: 'Bearer b' });
+});
+
+test('a closed client does not send the calls that still wait', async (context) => {
+  const { client, receive } = await connect(context);
+  const first = client.nextId('a');
+  const request = await receive();
+  const waiting = assert.rejects(client.nextId('a'), /client is closed/);
+  reject(request.response, 'forbidden');
+  await assert.rejects(first, { code: 'forbidden' });
+  await client.close();
+  await waiting;
+});
+
+test('a call does not wait beyond its timeout while a later one creates the session', async (context) => {
+  let now = Math.ceil(performance.now());
+  context.mock.method(performance, 'now', () => now);
+  const member = new EventEmitter();
+  const address = await listen(context, ({ url }, response) => {
+    if (url!.includes('/cluster')) response.end(JSON.stringify(healthyCluster));
+    else member.emit('creation', response);
+  });
+  const client = new OrdoClient(address, timeouts);
+  const controller = new AbortController();
+  const first = client.nextId('a');
+  const [creation] = await once(member, 'creation');
+  now += 100;
+  const second = client.nextId('a');
+  now += timeoutMs / 2;
+  const later = settle(client.nextId('b', { signal: controller.signal }));
+  now += timeoutMs / 2 - 100;
+  creation.writeHead(503).end(JSON.stringify({ kind: 'unavailable', code: 'unavailable', detail: 'No leader.' }));
+
+  await Promise.all([first, second].map((call) => assert.rejects(call, { code: 'unavailable', message: /No leader/ })));
+  controller.abort();
+  assert.deepEqual(await later, ['aborted']);
+});
+
+test('a caller without an attempt learns why the batch before it failed', async (context) => {
+  let now = Math.ceil(performance.now());
+  context.mock.method(performance, 'now', () => now);
+  const { client, receive } = await connect(context);
+  const first = client.nextId('a');
+  const { response } = await receive();
+  const calls = [first, client.nextId('a'), client.nextId('a')];
+  now += timeoutMs;
+  response.writeHead(503).end(JSON.stringify({ kind: 'unavailable', code: 'unavailable', detail: 'No leader.' }));
+  await Promise.all(calls.map((call) => assert.rejects(call, { code: 'unavailable', message: /No leader/ })));
 });
