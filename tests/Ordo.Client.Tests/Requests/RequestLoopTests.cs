@@ -160,7 +160,9 @@ public sealed class RequestLoopTests
                 declaration: null,
                 CancellationToken.None
             );
+#pragma warning disable xUnit1030 // The continuation must run on the thread that resumes it.
             call.ConfigureAwait(false)
+#pragma warning restore xUnit1030
                 .GetAwaiter()
                 .UnsafeOnCompleted(() =>
                 {
