@@ -10,7 +10,7 @@ namespace Ordo.Simulation;
 internal sealed class RegisterNumberChecker
 {
     private readonly Dictionary<string, bool> _isVoidByIssuedNumber = []; // The key is the formatted number.
-    private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
+    private readonly List<(long Id, DateOnly Date, string Number)> _issuedNumbers = [];
     private readonly HashSet<string> _closedPeriods = [];
     private readonly HashSet<string> _trimmedNumbers = [];
     private readonly Dictionary<string, CommandExecution> _executionsByFirstNumber = [];
@@ -132,7 +132,12 @@ internal sealed class RegisterNumberChecker
     private void OnNumbersIssued(IssueNumbersCommand issue, in CommandResult result, ulong position)
     {
         var date = result.Ids.Template!.DocumentDate;
-        var (last, lastDate) = _lastNumberByYear.GetValueOrDefault(date.Year);
+        var last = _issuedNumbers.FindLast(issued => issued.Date.Year == date.Year).Id;
+
+        // Only valid numbers must have their dates in order, so that voiding a misdated number undoes its date.
+        var lastDate = _issuedNumbers
+            .FindLast(issued => issued.Date.Year == date.Year && !_isVoidByIssuedNumber[issued.Number])
+            .Date;
         if (
             date.Year != issue.DocumentDate.Year
             || date < issue.DocumentDate
@@ -148,9 +153,9 @@ internal sealed class RegisterNumberChecker
             );
         }
 
-        _lastNumberByYear[date.Year] = (result.Ids.LastId, date);
         for (var id = result.Ids.FirstId; id <= result.Ids.LastId; id++)
         {
+            _issuedNumbers.Add((id, date, result.Ids.Template!.Format(id)));
             if (!_isVoidByIssuedNumber.TryAdd(result.Ids.Template!.Format(id), false))
             {
                 throw CreateViolation($"{result.Ids.Template!.Format(id)} was issued twice");
