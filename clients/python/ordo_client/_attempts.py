@@ -71,7 +71,7 @@ class Attempts:
                 self._is_in_doubt = True
             return None
         if failure.is_missing_route and self._is_in_doubt and self.retry is Retry.IN_SESSION:
-            return None  # Only a newer member can tell the outcome. With keys, single requests can too.
+            return None  # Only a newer member can report the outcome. With keys, single requests can too.
         if failure.code == "response-quota-exceeded":
             return None
         if failure.code == "cluster-mismatch" and not all(map(self._is_in_other_cluster, addresses)):

@@ -162,7 +162,7 @@ class Merger:
             self._dissolve(batch)
 
     def _dissolve(self, batch: Batch) -> None:
-        """Resumes all callers. Those who have no outcome yet go on alone."""
+        """Resumes all callers. Each that has no outcome yet sends its own request."""
         with self._lock:
             batch.dissolve()
         for caller in batch.callers:

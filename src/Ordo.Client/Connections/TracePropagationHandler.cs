@@ -44,7 +44,7 @@ internal sealed class TracePropagationHandler(HttpMessageHandler innerHandler) :
             request.Headers.Remove(name);
         }
 
-        // A span that nobody exports must not become the parent of the member's span.
+        // A span that is not exported must not become the parent of the member's span.
         var isExported = grpcSpan.Recorded && grpcSpan.Source.HasListeners();
         propagator.Inject(isExported ? grpcSpan : caller, request, static (carrier, name, value) =>
             ((HttpRequestMessage)carrier!).Headers.TryAddWithoutValidation(name, value)

@@ -39,7 +39,7 @@ internal static class BatchCodec
         switch (first, request)
         {
             case (NextRequest x, NextRequest y) when IsPlain(x):
-                // Equals does not tell an empty optional field from an absent one.
+                // Equals does not distinguish an empty optional field from an absent one.
                 return count < ProtocolLimits.MaxIdsPerRequest && IsPlain(y) && x.Equals(y) ? 0 : null;
             case (NextRequest x, NextRequest y) when CanBeGrouped(x) && CanBeGrouped(y):
                 var isSameKind = x.HasDate == y.HasDate && x.HasIdempotencyKey == y.HasIdempotencyKey;

@@ -10,7 +10,7 @@ internal readonly record struct CallerAttempt(ulong SessionId, ulong RequestNumb
 
 /// <summary>
 /// Checks that a caller of the real client receives what the log has decided for its own request, in every field. It
-/// also checks that the request takes effect at most once, and not at all if the caller was told so.
+/// also checks that the request takes effect at most once, and not at all if the caller's error says so.
 /// </summary>
 /// <remarks>It must use neither the server's code for replies nor the client's code that splits them.</remarks>
 internal sealed class CallerResultChecker
