@@ -31,6 +31,16 @@ public sealed class CheckerTests
         ["unknown write started too late"] = new("no-gap", [Second], Unknown("a", 5), Unknown("a", 3.5)),
         ["lost attempt and its retry both took effect"] = new("no-gap", [Second], Unknown("b", 0), Unknown("a", 0)),
         ["retry returns another value"] = new("exactly-once", [First], Wrote("a", 2, 3, 4), Wrote("a", 1, 3, 4)),
+        ["every call had its own request"] = new("merging", [Sent(6)], Sent(7), Sent(5)),
+        ["driver saw no request"] = new("merging", [], Sent(0), Sent(1)),
+        ["only another kind was merged"] = new("merging", [Sent(6)], Sent(1, BurstKind.Messages), Sent(1)),
+        ["only another client merged"] = new("merging", [Sent(6)], Sent(1) with { Client = "other" }, Sent(1)),
+        ["older members excuse only groups"] = new(
+            "merging",
+            [new TimelineEvent(Maintenance.UpgradeEvent, "3 members", Start: 1, End: 2)],
+            Sent(6, BurstKind.PlainIds),
+            Sent(6, BurstKind.KeyedIds)
+        ),
         ["consumer disagrees with writers"] = new("one-order", [First, Second], Log("b", "a"), Log("a", "b")),
         ["consumers disagree"] = new(
             "one-order",
@@ -202,6 +212,9 @@ public sealed class CheckerTests
 
     private static AuditListing Audit(int records, int effects) =>
         new(Start: 5, [.. Enumerable.Repeat(Change, records)], [.. Enumerable.Repeat(Change, effects)]);
+
+    private static Burst Sent(int requestCount, BurstKind kind = BurstKind.KeyedIds) =>
+        new("client", kind, CallCount: 6, requestCount);
 
     private static ConsumerLog Log(params string[] ids) =>
         new("consumer", CounterName, [.. ids.Select((id, index) => new Delivery(index + 1, id))], CompleteAsOf: 100);

@@ -77,12 +77,13 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
     public Task StartWorkloadsAsync(OrdoClient admin)
     {
         Workloads?.Dispose();
-        Workloads = new WorkloadSet(cluster, history, () => _today);
+        Workloads = new WorkloadSet(cluster, history, () => _today, options.OutputDirectory);
         return Workloads.StartAsync(admin, _revokedUsers);
     }
 
     private async Task RunScheduleAsync()
     {
+        await ClientDriver.CompileTypeScriptAsync();
         await InitializeAsync();
         await RunWithinAsync(RecoveryLimit, PrepareClusterAsync);
 

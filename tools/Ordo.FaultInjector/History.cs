@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace Ordo.FaultInjector;
 
 /// <summary>Everything that was observed during a run. This is the only input of the checkers and the report.</summary>
-/// <remarks>All clients run in this process, so their times come from one monotonic clock.</remarks>
+/// <remarks>All requests are timed in this process, so their times come from one monotonic clock.</remarks>
 internal sealed class History
 {
     private readonly long _startTimestamp = Stopwatch.GetTimestamp();
@@ -70,6 +70,23 @@ internal sealed record Attempt(string Client, string Counter, string? WriteId) :
 /// <param name="Position">The log position of a write to a node, which is also what a watch reports.</param>
 /// <param name="WriteId">For a read of a node, the ID of the write whose data the node holds.</param>
 internal readonly record struct Reply(long Value, long Position = 0, string? WriteId = null);
+
+/// <summary>The kinds of calls that the Python and TypeScript clients merge.</summary>
+internal enum BurstKind
+{
+    PlainIds,
+    KeyedIds,
+    DocumentNumbers,
+    KeyedDocumentNumbers,
+    Messages,
+}
+
+/// <summary>Concurrent calls that all succeeded, and the number of POST requests that were sent for them.</summary>
+internal sealed record Burst(string Client, BurstKind Kind, int CallCount, int RequestCount) : Observation
+{
+    /// <summary>A count of 0 would mean that the driver does not see the requests, which proves nothing.</summary>
+    public bool WasMerged => RequestCount > 0 && RequestCount < CallCount;
+}
 
 /// <summary>The messages that a consumer received, in order, from the beginning of a topic.</summary>
 /// <param name="CompleteAsOf">Every write that was acknowledged before this time must be included.</param>

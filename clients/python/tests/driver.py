@@ -1,4 +1,7 @@
-"""Runs the commands of the conformance suite, which tests/Ordo.ClientDriver defines. Usage: driver.py sync|asyncio"""
+"""Runs the commands of the conformance suite, which tests/Ordo.ClientDriver defines. Usage: driver.py sync|asyncio
+
+The fault injector also uses `burst`, which its class ClientDriver describes.
+"""
 
 import asyncio
 import contextlib
@@ -6,11 +9,13 @@ import datetime
 import inspect
 import itertools
 import sys
+import threading
 from collections.abc import Generator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
-from ordo_client import AsyncOrdoClient, OrdoClient, OrdoError, OrdoRejectedError, TopicMessage
+from ordo_client import AsyncOrdoClient, OrdoClient, OrdoError, OrdoRejectedError, TopicMessage, _http
 
 
 async def resolve(result: Any) -> Any:
@@ -50,6 +55,14 @@ class Driver:
         self.held: Any = None
         self.lock_scope = contextlib.AsyncExitStack()
 
+    async def respond(self, line: str) -> str:
+        try:
+            return str(await self.run(line.split()))
+        except (OrdoError, ValueError) as error:
+            print(error, file=sys.stderr)
+            code = error.code if isinstance(error, OrdoError) else "invalid-argument"
+            return f"rejected {code}" if isinstance(error, OrdoRejectedError) else code
+
     async def run(self, command: list[str]) -> object:
         client = self.client
         match command:
@@ -62,11 +75,17 @@ class Driver:
             case ["ids", name, count]:
                 ids = await self.request_concurrently(name, int(count))
                 return f"{len(set(ids))} {min(ids)} {max(ids)}"
+            case ["burst", *words]:
+                with mock.patch.object(_http, "send", mock.Mock(wraps=_http.send)) as send:
+                    results = await self.respond_concurrently(" ".join(words).split(" | "))
+                post_count = sum(call.args[2].method == "POST" for call in send.call_args_list)
+                return " | ".join([str(post_count), *results])
             case ["range", name, count]:
                 id_range = await resolve(client.next_range(name, int(count)))
                 return f"{id_range[0]} {id_range[-1]} {id_range.step}"
-            case ["number", name, date, reference]:
-                issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date), reference=reference))
+            case ["number", name, date, reference, *key]:
+                options = {"reference": reference, "idempotency_key": next(iter(key), None)}
+                issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date), **options))
                 return f"{issued.number} {issued.id} {issued.date}"
             case ["numbers", name, date, count]:
                 batch = await resolve(client.next_numbers(name, datetime.date.fromisoformat(date), int(count)))
@@ -113,17 +132,23 @@ class Driver:
         with ThreadPoolExecutor(16) as threads:
             return list(threads.map(self.client.next_id, [name] * count))
 
+    async def respond_concurrently(self, lines: list[str]) -> list[str]:
+        if self.is_async:
+            return list(await asyncio.gather(*map(self.respond, lines)))
+        barrier = threading.Barrier(len(lines))
+
+        async def respond_in_thread(line: str) -> str:
+            barrier.wait()
+            return await self.respond(line)
+
+        with ThreadPoolExecutor(len(lines)) as threads:
+            return list(threads.map(lambda line: asyncio.run(respond_in_thread(line)), lines))
+
 
 async def main() -> None:
     driver = Driver(is_async=sys.argv[1] == "asyncio")
     while line := await asyncio.to_thread(sys.stdin.readline):
-        try:
-            result = await driver.run(line.split())
-        except (OrdoError, ValueError) as error:
-            print(error, file=sys.stderr)
-            code = error.code if isinstance(error, OrdoError) else "invalid-argument"
-            result = f"rejected {code}" if isinstance(error, OrdoRejectedError) else code
-        print(result, flush=True)
+        print(await driver.respond(line), flush=True)
 
 
 asyncio.run(main())

@@ -1,10 +1,18 @@
 // Runs the commands of the conformance suite, which tests/Ordo.ClientDriver defines.
+// The fault injector also uses `burst`, which its class ClientDriver describes.
+import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import type { ClientRequest } from 'node:http';
 import { createInterface } from 'node:readline';
 import { OrdoClient, OrdoError, OrdoRejectedError, type HeldLock, type TopicMessage } from 'ordo-client';
 
 let client: OrdoClient;
 let held: HeldLock;
+let postCount = 0;
+
+subscribe('http.client.request.start', (message) => {
+  if ((message as { request: ClientRequest }).request.method === 'POST') postCount++;
+});
 
 const toMs = (seconds: string) => Number(seconds) * 1000;
 
@@ -47,12 +55,17 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     ids.sort((a, b) => Number(a - b));
     return `${new Set(ids).size} ${ids[0]} ${ids.at(-1)}`;
   },
+  async burst(...words) {
+    postCount = 0;
+    const results = await Promise.all(words.join(' ').split(' | ').map(respond));
+    return [postCount, ...results].join(' | ');
+  },
   async range(name, count) {
     const { first, last, step } = await client.nextRange(name, Number(count));
     return `${first} ${last} ${step}`;
   },
-  async number(name, date, reference) {
-    const issued = await client.nextNumber(name, date, { reference });
+  async number(name, date, reference, idempotencyKey) {
+    const issued = await client.nextNumber(name, date, { reference, idempotencyKey });
     return `${issued.number} ${issued.id} ${issued.date}`;
   },
   async numbers(name, date, count) {
@@ -82,14 +95,18 @@ const commands: Record<string, (...words: string[]) => unknown> = {
   release: () => held.release(),
 };
 
-for await (const line of createInterface(process.stdin)) {
+async function respond(line: string): Promise<string> {
   const [verb, ...words] = line.trim().split(' ');
   try {
-    console.log(String((await commands[verb](...words)) ?? 'ok'));
+    return String((await commands[verb](...words)) ?? 'ok');
   } catch (error) {
     if (!(error instanceof OrdoError || error instanceof RangeError)) throw error;
     console.error(error.message);
     const code = error instanceof OrdoError ? error.code : 'invalid-argument';
-    console.log(error instanceof OrdoRejectedError ? `rejected ${code}` : code);
+    return error instanceof OrdoRejectedError ? `rejected ${code}` : code;
   }
+}
+
+for await (const line of createInterface(process.stdin)) {
+  console.log(await respond(line));
 }

@@ -5,13 +5,16 @@ namespace Ordo.FaultInjector;
 /// <summary>Operations that change the software or the settings of the members.</summary>
 internal static class Maintenance
 {
+    /// <summary>The kind of the timeline event for an upgrade from an older executable.</summary>
+    public const string UpgradeEvent = "rolling upgrade";
+
     private const int HeapLimitMiB = 192;
 
     /// <summary>Upgrades to the version under test. If the members already run it, this is a rolling restart.</summary>
     public static async Task UpgradeAsync(ActionContext context)
     {
         var start = context.Now;
-        var kind = context.Cluster.Executable == context.Run.Options.Executable ? "rolling restart" : "rolling upgrade";
+        var kind = context.Cluster.Executable == context.Run.Options.Executable ? "rolling restart" : UpgradeEvent;
         context.Cluster.Executable = context.Run.Options.Executable;
         foreach (var member in context.Cluster.Members)
         {

@@ -13,6 +13,7 @@ internal sealed record Checker(string Name, Func<History, IEnumerable<string>> F
         new("no-gap", CounterCheckers.CheckNoGap),
         new("exactly-once", CounterCheckers.CheckRetriesAgree),
         new("one-order", OrderChecker.Check),
+        new("merging", MergingChecker.Check),
         new("mutual-exclusion", LockCheckers.CheckMutualExclusion),
         new("fencing", LockCheckers.CheckFencing),
         new("job-runs-once", LockCheckers.CheckJobsRunOnce),

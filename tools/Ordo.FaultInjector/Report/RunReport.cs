@@ -73,6 +73,7 @@ internal static class RunReport
             ("attempts that succeeded", attempts[Outcome.Ok].Count()),
             ("attempts that were rejected or found a member unavailable", attempts[Outcome.Failed].Count()),
             ("attempts with an unknown outcome", attempts[Outcome.Unknown].Count()),
+            ("bursts that Python or TypeScript merged", history.All<Burst>().Count(burst => burst.WasMerged)),
             ("messages seen by consumers", history.All<ConsumerLog>().Sum(log => log.Deliveries.Count)),
             ("watch events in .NET", history.All<WatchLog>().Sum(watch => watch.Positions.Count)),
             ("watch events in ZooKeeper", history.All<OneTimeWatch>().Count(watch => watch.Fired)),

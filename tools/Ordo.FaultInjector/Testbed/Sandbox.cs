@@ -53,6 +53,7 @@ internal static class Sandbox
             missing.Add("libfaketime");
         }
 
+        missing.AddRange(ClientDriver.FindMissingPrerequisites());
         if (missing.Count > 0)
         {
             return $"{string.Join(", ", missing)} (run eng/install-test-deps)";

@@ -7,7 +7,8 @@ namespace Ordo.FaultInjector;
 /// A restore undoes recent writes to topics and nodes, so each set uses new ones. The sequences and the lock keep their
 /// names, because their numbers and tokens must not repeat even after a restore.
 /// </remarks>
-internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnly> today) : IDisposable
+internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnly> today, string logDirectory)
+    : IDisposable
 {
     private const int MaxPauseMs = 100;
 
@@ -80,6 +81,16 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
                 Random.Shared.OneIn(2) ? Ids : PickInvoices()
             )
         );
+        foreach (var (name, command) in ClientDriver.Commands)
+        {
+            Start(name, async client =>
+            {
+                await using var driver = new ClientDriver(command, Path.Combine(logDirectory, $"{name}.log"), Aborted);
+                await driver.ConnectAsync(cluster, user);
+                await new MergingWorkload(client, driver).RunAsync();
+            });
+        }
+
         Start("zookeeper", client => CounterWorkload.RunAsync(client, new ZooKeeperApi(cluster, user), [() => Node]));
         Start("http-lock", LockWorkloads.RunHttpAsync);
         Start("dotnet-consumer", client => ConsumerWorkloads.RunDotNetAsync(client, Topic));
@@ -90,6 +101,8 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         Start("revoked-users", revokedUsers.RunAsync);
         Start("audit", AuditWorkload.RunAsync);
     }
+
+    public Counter.Invoices PickInvoices() => new(today().AddDays(-Random.Shared.Next(InvoiceDays)));
 
     /// <summary>Waits a short random time, which limits the load.</summary>
     public Task PauseAsync() => Task.Delay(Random.Shared.Milliseconds(1, MaxPauseMs), Aborted);
@@ -142,8 +155,6 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
     }
 
     public void Dispose() => _abort.Dispose();
-
-    private Counter.Invoices PickInvoices() => new(today().AddDays(-Random.Shared.Next(InvoiceDays)));
 
     private async Task WaitForWorkloadsAsync(CancellationToken deadline)
     {
