@@ -1,8 +1,11 @@
-"""Writes and reads HTTP/1.1 messages with h11. It performs no I/O, so both clients share it."""
+"""Writes HTTP/1.1 requests, and reads responses with h11. It performs no I/O, so both clients share it."""
 
 from dataclasses import dataclass
 
 import h11
+
+ANY_REQUEST = h11.Request(method="GET", target="/", headers=[("Host", "ordo")])
+"""h11 expects a request before a response. It reads the response in the same way for all methods of this client."""
 
 
 class NetworkError(Exception):
@@ -23,15 +26,8 @@ class Exchange:
         self._protocol = h11.Connection(h11.CLIENT)
         self._status = 0
         self._chunks: list[bytes] = []
-        if method != "GET":
-            headers = {**headers, "Content-Length": str(len(body))}
-        try:
-            head = h11.Request(method=method, target=target, headers=list(headers.items()))
-        except (h11.LocalProtocolError, UnicodeEncodeError):
-            # The message of h11 would show the header's value, which can be a token.
-            raise ValueError("Invalid HTTP request. Its path or a header has an invalid character.") from None
-        events = (head, h11.Data(body), h11.EndOfMessage())
-        self.request = b"".join(self._protocol.send(event) or b"" for event in events)
+        self._protocol.send(ANY_REQUEST)
+        self.request = _format_head(method, target, headers, len(body)) + body
 
     def feed(self, data: bytes) -> Response | None:
         """Returns the response once it is complete. Empty data means that the peer has closed the connection."""
@@ -56,3 +52,15 @@ class Exchange:
             elif not isinstance(event, h11.InformationalResponse):
                 raise NetworkError("The connection was closed before the response was complete")
         return None
+
+
+def _format_head(method: str, target: str, headers: dict[str, str], body_size: int) -> bytes:
+    """h11 could do this too, but its checks would take a third of a call's CPU time."""
+    lines = [f"{method} {target} HTTP/1.1", *[f"{name}: {value}" for name, value in headers.items()]]
+    if method != "GET":
+        lines.append(f"Content-Length: {body_size}")
+    text = "".join(lines)
+    if " " in target or not text.isascii() or not text.isprintable():
+        # The message must not show a header's value, which can be a token.
+        raise ValueError("Invalid HTTP request. Its path or a header has an invalid character.")
+    return "\r\n".join([*lines, "", ""]).encode()

@@ -190,6 +190,14 @@ class WireTests(unittest.TestCase):
         for data in [b"HTTP/1.0 200 OK\r\n\r\nab", b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nabc"]:
             self.assertEqual(Response(200, b"ab", False), self.read(data, 100))
 
+    def test_request_has_a_length_and_no_injected_lines(self) -> None:
+        request = Exchange("POST", "/a?b=1", {"Host": "c"}, b"{}").request
+        self.assertEqual(b"POST /a?b=1 HTTP/1.1\r\nHost: c\r\nContent-Length: 2\r\n\r\n{}", request)
+        for text in ["a\rb", "a\nb", "a\0b", "\u00e4"]:
+            self.assertRaises(ValueError, Exchange, "GET", "/", {"Host": text}, b"")
+            self.assertRaises(ValueError, Exchange, "GET", f"/{text}", {"Host": "a"}, b"")
+        self.assertRaises(ValueError, Exchange, "GET", "/a b", {"Host": "a"}, b"")
+
     def test_malformed_response_is_an_error(self) -> None:
         for rest in [
             b"Content-Length: -1\r\n\r\n",
