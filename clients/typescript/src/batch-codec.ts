@@ -13,7 +13,7 @@ export interface Write extends Request {
     mustExist?: boolean;
     count?: number;
     date?: string;
-    messages?: object[];
+    messages?: { dataBase64: string }[];
   };
 }
 
@@ -30,9 +30,7 @@ const maxMessageLength = 4096;
 /** Returns undefined if the write must be sent on its own. */
 export function classify({ body, fence }: Write): BatchKind | undefined {
   const hasKey = body.idempotencyKey !== undefined;
-  if (body.messages) {
-    return !hasKey && JSON.stringify(body.messages).length <= maxMessageLength ? 'messages' : undefined;
-  }
+  if (body.messages) return !hasKey && body.messages.every(isSmall) ? 'messages' : undefined;
   if ((body.count ?? 1) !== 1) return undefined;
   if (!hasKey && body.date === undefined) return 'ids';
   return fence ? undefined : 'group';
@@ -86,6 +84,11 @@ function splitRange({ first, last, step = '1' }: Partial<RangeResponse>, count: 
     const id = String(start + BigInt(index) * distance);
     return { first: id, last: id, step };
   });
+}
+
+/** The first check keeps a large message from being serialized twice. */
+function isSmall(message: { dataBase64: string }): boolean {
+  return message.dataBase64.length <= maxMessageLength && JSON.stringify(message).length <= maxMessageLength;
 }
 
 function isInteger(value: unknown): value is string {
