@@ -1,5 +1,6 @@
 import type { Failures } from './attempts.js';
 import type { Batch, Caller } from './batch.js';
+import { setTimeoutAfterIo } from './waiting.js';
 
 /** Ends the wait of each caller of a batch at that caller's own deadline. */
 export class BatchTimer {
@@ -37,8 +38,7 @@ export class BatchTimer {
       if (deadline >= this.finalDeadline) return;
       const remainingMs = deadline - performance.now();
       if (remainingMs > 0) {
-        // After a blocked event loop, timers run before I/O. Give a response that has already arrived its turn.
-        this.timer = setTimeout(() => setImmediate(() => this.check()), Math.ceil(remainingMs));
+        this.timer = setTimeoutAfterIo(() => this.check(), remainingMs);
         return;
       }
       this.batch.timeOut(caller, this.recentFailures);

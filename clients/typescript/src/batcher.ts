@@ -103,7 +103,7 @@ export class Batcher {
       Math.max(queue.answeredAt, calls.getLastSuccessAfter(queuedAt)),
     );
     try {
-      return await calls.run(() => {
+      return await calls.runWithoutTimeout(() => {
         batch.close();
         const request = { ...batch.seal(), signal: batch.signal, attempts: batch.attempts, seal: () => batch.seal() };
         return this.invoker.sendNow<object>(request, timer.fixDeadlines(), batch.retry);

@@ -30,9 +30,10 @@ export class Invoker {
   constructor(readonly settings: Settings) {
     this.transport = new Transport(settings.secureContext);
     this.members = new Members(settings, this.transport);
-    this.calls = new CallQueue(settings.timeoutMs);
+    this.calls = new CallQueue(settings.timeoutMs, () => this.toUnsentError());
     // A cleanup must not delay its caller for long, but allows for one frozen member.
-    this.cleanups = new CallQueue(Math.min(settings.timeoutMs, 2 * settings.stallTimeoutMs));
+    const cleanupTimeoutMs = Math.min(settings.timeoutMs, 2 * settings.stallTimeoutMs);
+    this.cleanups = new CallQueue(cleanupTimeoutMs, () => this.toUnsentError());
   }
 
   /** Sends a request that the member answers at once. In a burst, it waits for its turn. */
@@ -172,7 +173,7 @@ export class Invoker {
 
   private async createSession(deadline: number, signal?: AbortSignal): Promise<Session> {
     // The holder can have a later deadline, because a batch does not take its turn in the order of the calls.
-    if (!(await this.sessionMutex.acquire(signal, deadline))) throw this.toUnsentError();
+    if (!(await this.sessionMutex.acquire(signal, () => deadline))) throw this.toUnsentError();
     try {
       if (this.session === undefined) {
         const { id } = await this.send<{ id: string }>({ method: 'POST', path: 'sessions', signal }, deadline);

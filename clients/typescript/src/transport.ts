@@ -4,6 +4,7 @@ import type { SecureContext } from 'node:tls';
 import type { Attempts } from './attempts.js';
 import { minSilenceMs, silenceCheckIntervalMs } from './silence.js';
 import type { LockFence } from './types.js';
+import { setTimeoutAfterIo } from './waiting.js';
 
 export interface Request {
   method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -92,9 +93,8 @@ export class Transport {
         );
       }
 
-      // After a blocked event loop, timers run before I/O. Give a response that has already arrived its turn.
       const abandon = () => outgoing.destroy(new Error('The member did not respond in time'));
-      const timer = setTimeout(() => setImmediate(abandon), Math.ceil(timeoutMs + (request.waitMs ?? 0)));
+      const timer = setTimeoutAfterIo(abandon, timeoutMs + (request.waitMs ?? 0));
       const checkSilence = () => {
         if (shouldLeave?.())
           outgoing.destroy(new Error('The member is silent, and the cluster has gone on without it'));

@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { EventEmitter, on, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { OrdoClient, OrdoRejectedError } from 'ordo-client';
 import { connectToFake, healthyCluster, listen, reject, timeoutMs, timeouts, type Body } from './fakes.js';
 
@@ -287,4 +288,45 @@ test('a caller without an attempt learns why the batch before it failed', async 
   now += timeoutMs;
   response.writeHead(503).end(JSON.stringify({ kind: 'unavailable', code: 'unavailable', detail: 'No leader.' }));
   await Promise.all(calls.map((call) => assert.rejects(call, { code: 'unavailable', message: /No leader/ })));
+});
+
+/** Occupies some of the 64 turns of a new client. Only the timers of later calls follow the fake clock. */
+async function connectWithBusyTurns(context: TestContext, count: number) {
+  let now = Math.ceil(performance.now());
+  context.mock.method(performance, 'now', () => now);
+  const { client, receive } = await connect(context);
+  const calls = Array.from({ length: count }, (_, index) => client.nextId(`s${index}`));
+  const requests = await Promise.all(calls.map(receive));
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  const advance = async (milliseconds: number) => {
+    now += milliseconds;
+    context.mock.timers.tick(milliseconds);
+    await setImmediate();
+  };
+  const finish = async () => {
+    context.mock.timers.reset();
+    for (const request of requests) answer(request, range(1));
+    await Promise.all(calls);
+  };
+  return { client, receive, advance, finish };
+}
+
+test('a call that is sent singly waits for its turn only until its timeout', async (context) => {
+  const { client, advance, finish } = await connectWithBusyTurns(context, 64);
+  const results = settle(client.nextRange('a', 2));
+  await advance(timeoutMs);
+  await finish();
+  assert.deepEqual(await results, ['unavailable']);
+});
+
+test('a success restarts the timeout of a call that waits for its turn', async (context) => {
+  const { client, receive, advance, finish } = await connectWithBusyTurns(context, 63);
+  const results = settle(...[1, 2, 3].map(async () => (await client.nextRange('a', 2)).first));
+  for (const first of [1, 3, 5]) {
+    const request = await receive();
+    await advance(timeoutMs / 2);
+    answer(request, range(first, first + 1));
+  }
+  assert.deepEqual(await results, [1n, 3n, 5n]);
+  await finish();
 });
