@@ -4,6 +4,8 @@ namespace Ordo.FaultInjector;
 internal sealed class MergingWorkload(WorkloadClient client, ClientDriver driver)
 {
     private const int NewWritesPerBurst = 5;
+    private const int RestFactor = 8;
+    private const double MaxRestSeconds = 2;
 
     private readonly Dictionary<BurstKind, List<Write>> _acknowledgedKeyedWrites = new()
     {
@@ -11,18 +13,37 @@ internal sealed class MergingWorkload(WorkloadClient client, ClientDriver driver
         [BurstKind.KeyedDocumentNumbers] = [],
     };
 
+    private readonly HashSet<BurstKind> _mergedKinds = [];
+
+    /// <summary>
+    /// A busy machine can run the calls of a burst one after another, and a short run has few bursts. A kind that was
+    /// never merged is therefore repeated, up to this many times in total.
+    /// </summary>
+    private int _repetitionsLeft = 20;
+
     public Task RunAsync() =>
         client.RepeatAsync(async () =>
         {
             var haveAllSucceeded = true;
             foreach (var kind in Enum.GetValues<BurstKind>())
             {
-                haveAllSucceeded &= await RunBurstAsync(kind);
-                await client.Set.PauseAsync();
+                do
+                {
+                    var start = client.History.Now;
+                    haveAllSucceeded &= await RunBurstAsync(kind);
+                    await RestAsync(burstSeconds: client.History.Now - start);
+                } while (!_mergedKinds.Contains(kind) && _repetitionsLeft-- > 0);
             }
 
             return haveAllSucceeded;
         });
+
+    /// <summary>Slow bursts mean a busy machine, on which a restarting member needs the processor more.</summary>
+    private Task RestAsync(double burstSeconds)
+    {
+        var seconds = client.Set.IsStopping ? 0 : Math.Min(RestFactor * burstSeconds, MaxRestSeconds);
+        return Task.WhenAll(client.Set.PauseAsync(), Task.Delay(TimeSpan.FromSeconds(seconds), client.Set.Aborted));
+    }
 
     private async Task<bool> RunBurstAsync(BurstKind kind)
     {
@@ -77,7 +98,12 @@ internal sealed class MergingWorkload(WorkloadClient client, ClientDriver driver
         var requestCount = (await response).RequestCount;
         if (attempts.All(attempt => attempt.Outcome == Outcome.Ok))
         {
-            client.History.Add(new Burst(client.Name, kind, writes.Count, requestCount));
+            var burst = new Burst(client.Name, kind, writes.Count, requestCount);
+            client.History.Add(burst);
+            if (burst.WasMerged)
+            {
+                _mergedKinds.Add(kind);
+            }
         }
 
         return writes.Zip(attempts).ToLookup(pair => pair.Second.Outcome, pair => pair.First);
