@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Registers;
 using Ordo.Client;
@@ -134,11 +135,7 @@ internal static class NextIdsCliCommand
         AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
         var hasKey = key is not null;
         var client = await parsed.ConnectAsync(useSession: !hasKey);
-
-        // Disposing of the client closes its session, and on Windows deletes the temporary key file of its certificate.
-        // Otherwise, skip the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow,
-        // since .NET captures a stack trace when it does so.
-        await using var disposal = !hasKey || OperatingSystem.IsWindows() ? client : null;
+        await using var cleanup = new CleanupBeforeExit(client);
         var sequence = getSequence(client);
         var info = await GetIfPermittedAsync(sequence);
         if (info is { Format: not null } && IsInteractive())

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -28,7 +27,7 @@ internal sealed class MemberChannel : IDisposable
     {
         _connection = connection;
         _clock = clock;
-        var invoker = addHeaders is null ? connection.Invoker : connection.Invoker.Intercept(addHeaders);
+        var invoker = addHeaders is null ? connection.Invoker : new UntypedCallInvoker(connection.Invoker, addHeaders);
         Cluster = new(invoker);
         Tree = new(invoker);
         Sessions = new(invoker);
