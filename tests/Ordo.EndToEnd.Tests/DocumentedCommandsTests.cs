@@ -99,6 +99,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData("compare --quick", "--seconds 0.1", "No ID was lost")]
     [InlineData("compare --growth", "--seconds 1", "The time is up")]
     [InlineData("compare --json", "--rounds 2 --seconds 0.1", "\"ratio\":1,")]
+    [InlineData("interfaces --quick", "--seconds 0.01", "All calls returned correct results")]
     [InlineData("stages", "--keys 1000", "apply the entry")]
     [InlineData("lock-takeover", "--takeovers 1", "shutdown request")]
     [InlineData("failover", "--rounds 1", "frozen")]
@@ -128,7 +129,8 @@ public sealed partial class DocumentedCommandsTests
             .Select(command => command.Replace($"{BenchmarksCommandPrefix} ", "", StringComparison.Ordinal))
             .First(command => command.StartsWith(name, StringComparison.Ordinal))
             .Split(' ');
-        string[] dataOption = name == "volume" ? [] : ["--data", "."]; // That benchmark mounts its own volumes.
+        var usesOwnDirectories = name is "volume" or "interfaces --quick";
+        string[] dataOption = usesOwnDirectories ? [] : ["--data", "."];
         using var folder = new TemporaryFolder();
         await using var benchmark = TestChildProcess.Start(
             folder.Path,

@@ -1,6 +1,7 @@
 using Ordo.Benchmarks;
 using Ordo.Benchmarks.Capacity;
 using Ordo.Benchmarks.Comparison;
+using Ordo.Benchmarks.Interfaces;
 using Ordo.Benchmarks.Invoices;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Scaling;
@@ -27,6 +28,7 @@ try
     return OrdoProgram.Run(
         args,
         ("compare", CompareCommand.Create),
+        (InterfacesBench.CommandName, InterfacesBench.CreateCommand),
         ("stages", StagesBench.CreateCommand),
         ("scale", ScalingBench.CreateCommand),
         ("failover", FailoverBench.CreateCommand),

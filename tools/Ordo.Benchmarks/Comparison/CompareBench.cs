@@ -191,7 +191,7 @@ internal sealed class CompareBench(IReadOnlyList<ComparedSystem> systems, string
         }
         finally
         {
-            await system.StopAsync();
+            await system.DisposeAsync();
         }
     }
 

@@ -94,7 +94,7 @@ internal static class CompareCommand
             new ValkeySystem("valkey-single", replicas: 0),
         ];
 
-    private static Option<string[]> CreateChoiceOption(string name, string description, string[] choices) =>
+    public static Option<string[]> CreateChoiceOption(string name, string description, string[] choices) =>
         new Option<string[]>(name)
         {
             Description = description,

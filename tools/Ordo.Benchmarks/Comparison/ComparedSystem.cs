@@ -1,5 +1,4 @@
 using System.Globalization;
-using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -11,14 +10,12 @@ namespace Ordo.Benchmarks.Comparison;
 internal delegate ValueTask<long?> Execute(string key);
 
 /// <summary>Starts the servers of one system, and creates clients for its leader, if it has one.</summary>
-internal abstract class ComparedSystem(string name)
+internal abstract class ComparedSystem(string name) : ResourceOwner
 {
     /// <summary>The memory that each server may use.</summary>
     public const int MemoryMebibytes = 2048;
 
     protected const int ClusterSize = 3;
-
-    private readonly Stack<object> _resources = [];
 
     /// <summary>A system that does not answer for this long has failed.</summary>
     public static TimeSpan RequestTimeout { get; } = TimeSpan.FromMinutes(1);
@@ -41,27 +38,6 @@ internal abstract class ComparedSystem(string name)
 
     /// <summary>Creates one of the workload's clients.</summary>
     public abstract Task<Execute> ConnectAsync(Workload workload, CancellationToken stop);
-
-    /// <summary>Closes the clients and stops the servers. This is also required after a failed start.</summary>
-    public async Task StopAsync()
-    {
-        while (_resources.TryPop(out var resource))
-        {
-            if (resource is TestChildProcess server)
-            {
-                await server.KillWithDescendantsAsync();
-            }
-
-            if (resource is IAsyncDisposable disposable)
-            {
-                await disposable.DisposeAsync();
-            }
-            else
-            {
-                ((IDisposable)resource).Dispose();
-            }
-        }
-    }
 
     /// <summary>Returns 100 random bytes, so that no system gains from compression.</summary>
     protected static byte[] CreateMessage()
@@ -87,13 +63,5 @@ internal abstract class ComparedSystem(string name)
         {
             throw new InvalidOperationException(failure);
         }
-    }
-
-    /// <summary>Keeps a server or a client until <see cref="StopAsync"/> disposes of it.</summary>
-    protected T Own<T>(T resource)
-        where T : notnull
-    {
-        _resources.Push(resource);
-        return resource;
     }
 }

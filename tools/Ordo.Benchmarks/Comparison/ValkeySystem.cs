@@ -133,7 +133,7 @@ internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(n
         return port;
     }
 
-    private async Task<IDatabase> OpenAsync()
+    public async Task<IDatabase> OpenAsync()
     {
         var options = new ConfigurationOptions
         {

@@ -109,6 +109,6 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
     private static async Task<IReadOnlyList<ZkReply>> SendAsync(ZkConnection session, IEnumerable<ZkRequest> writes) =>
         (await session.SendAsync(ZkRequest.Multi(writes))).EnsureSuccess().Results;
 
-    private async Task<ZkConnection> OpenAsync(CancellationToken stop) =>
+    public async Task<ZkConnection> OpenAsync(CancellationToken stop) =>
         Own(await ZkConnection.ConnectAsync(_leaderPort, cancellationToken: stop));
 }
