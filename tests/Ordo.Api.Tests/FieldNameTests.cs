@@ -79,6 +79,8 @@ public sealed class FieldNameTests
         "TopicMessagePage.nextCursor",
         // The client joins the parts or pages.
         "ListChildrenResponse.nextAfter",
+        // The client uses it for recursive operations.
+        "ListChildrenResponse.subtreePaths",
         // The client creates the lease, and waits in the queue.
         "AcquireLockRequest.enqueue",
         "AcquireLockRequest.leaseId",

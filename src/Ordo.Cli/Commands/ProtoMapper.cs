@@ -51,6 +51,7 @@ internal static partial class ProtoMapper
     public static partial Proto.GetQuotasResponse ToProto(this QuotaInfo source);
 
     [MapperIgnoreTarget(nameof(Proto.ListChildrenResponse.NextAfter))]
+    [MapperIgnoreTarget(nameof(Proto.ListChildrenResponse.SubtreePaths))]
     public static partial Proto.ListChildrenResponse ToProto(this NodeChildren source);
 
     [MapperRequiredMapping(RequiredMappingStrategy.None)]

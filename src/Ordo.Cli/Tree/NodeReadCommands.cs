@@ -31,19 +31,14 @@ internal static class NodeReadCommands
         {
             var parent = parsed.GetRequiredValue(path);
             using var client = await parsed.ConnectAsync();
-            var children = await client.GetNode(parent).ListChildrenAsync();
-            var deniedPaths = new List<string>();
-            var entries = parsed.GetValue(recursive)
-                ? ListDescendantsAsync(client, parent, children.Children, deniedPaths)
-                : children.Children.ToAsyncEnumerable();
-            await PrintListAsync(parsed, entries, children.Position);
-            if (deniedPaths.Count > 0)
+            if (parsed.GetValue(recursive))
             {
-                throw new RequestFailedException(
-                    OrdoErrorCode.NodeAccessDenied,
-                    $"The children of '{string.Join("', '", deniedPaths)}' are not listed, because access is denied."
-                );
+                await PrintDescendantsAsync(parsed, client, parent);
+                return;
             }
+
+            var list = await client.GetNode(parent).ListChildrenAsync();
+            await PrintListAsync(parsed, AsyncEnumerable.Repeat(list.Children, count: 1), list.Position);
         });
         return command;
     }
@@ -110,57 +105,43 @@ internal static class NodeReadCommands
         return command;
     }
 
-    /// <summary>Lists a subtree depth first. It reads one node at a time, so the subtree can have any size.</summary>
-    /// <param name="deniedPaths">Receives the nodes whose children the user may not list.</param>
-    private static async IAsyncEnumerable<string> ListDescendantsAsync(
-        OrdoClient client,
-        string root,
-        IReadOnlyList<string> childNames,
-        List<string> deniedPaths
-    )
+    private static async Task PrintDescendantsAsync(ParseResult parsed, OrdoClient client, string parent)
     {
-        var pending = new Stack<string>();
-        PushChildren(root, childNames);
-        while (pending.TryPop(out var path))
+        var lister = new SubtreeLister(client, CancellationToken.None);
+        var (children, position) = await lister.ListChildrenAsync(parent);
+        var deniedPaths = new List<string>();
+        await PrintListAsync(parsed, lister.ListPathsAsync(children, deniedPaths), position);
+        if (deniedPaths.Count > 0)
         {
-            try
-            {
-                PushChildren(path, (await client.GetNode(path).ListChildrenAsync()).Children);
-            }
-            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeNotFound)
-            {
-                continue; // The node was deleted after its parent was listed.
-            }
-            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeAccessDenied)
-            {
-                deniedPaths.Add(path);
-            }
-
-            yield return path;
-        }
-
-        void PushChildren(string parent, IReadOnlyList<string> names)
-        {
-            foreach (var name in names.Reverse())
-            {
-                pending.Push($"{parent.TrimEnd('/')}/{name}");
-            }
+            throw new RequestFailedException(
+                OrdoErrorCode.NodeAccessDenied,
+                $"The children of '{string.Join("', '", deniedPaths)}' are not listed, because access is denied."
+            );
         }
     }
 
-    private static async Task PrintListAsync(ParseResult parsed, IAsyncEnumerable<string> entries, long position)
+    private static async Task PrintListAsync(
+        ParseResult parsed,
+        IAsyncEnumerable<IEnumerable<string>> groups,
+        long position
+    )
     {
         if (parsed.WantsJson)
         {
-            JsonOutput.Print(
-                new NodeChildren { Children = await entries.ToListAsync(), Position = position }.ToProto()
-            );
+            var entries = await groups.SelectMany(group => group).ToListAsync();
+            JsonOutput.Print(new NodeChildren { Children = entries, Position = position }.ToProto());
             return;
         }
 
-        await foreach (var entry in entries)
+        await using var output = StandardOutput.OpenBuffered();
+        await foreach (var group in groups)
         {
-            Console.Out.WriteLine(LineSanitizer.Sanitize(entry));
+            foreach (var entry in group)
+            {
+                await output.WriteLineAsync(LineSanitizer.Sanitize(entry));
+            }
+
+            await output.FlushAsync();
         }
     }
 

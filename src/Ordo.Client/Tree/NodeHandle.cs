@@ -7,9 +7,6 @@ namespace Ordo.Client;
 /// <summary>Binds a path and an optional fence to a client. It holds no state of the tree.</summary>
 internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fence) : INode
 {
-    /// <summary>So many deletions fit in one request, even with the longest paths.</summary>
-    private const int DeletionsPerTransaction = 200;
-
     private static readonly TimeSpan DefaultLeaseTtl = TimeSpan.FromSeconds(10);
 
     private readonly Fence? _fenceField = fence?.ToProto();
@@ -183,34 +180,10 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NotEmpty)
         {
             // The node may disappear meanwhile. For example, the cluster deletes a container once it is empty.
-            await TryAsync(DeleteDescendantsAsync(cancellationToken), OrdoErrorCode.NodeNotFound).ConfigureAwait(false);
+            var deletion = new SubtreeDeletion(client, fence, cancellationToken).DeleteDescendantsAsync(path);
+            await TryAsync(deletion, OrdoErrorCode.NodeNotFound).ConfigureAwait(false);
             await DeleteAsync(expectedVersion: null, cancellationToken).ConfigureAwait(false);
             return true;
-        }
-    }
-
-    private async Task DeleteDescendantsAsync(CancellationToken cancellationToken)
-    {
-        var list = await ListChildrenAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var batch in list.Children.Select(name => $"{path}/{name}").Chunk(DeletionsPerTransaction))
-        {
-            // Most nodes are leaves, so one transaction usually deletes the whole batch.
-            var deletion = client.CommitAsync(
-                [.. batch.Select(child => NodeOperation.Delete(child))],
-                fence,
-                cancellationToken
-            );
-            if (await TryAsync(deletion, OrdoErrorCode.NotEmpty, OrdoErrorCode.NodeNotFound).ConfigureAwait(false))
-            {
-                continue;
-            }
-
-            foreach (var child in batch)
-            {
-                await new NodeHandle(client, child, fence)
-                    .DeleteRecursiveAsync(cancellationToken)
-                    .ConfigureAwait(false);
-            }
         }
     }
 

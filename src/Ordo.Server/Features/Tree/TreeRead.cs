@@ -49,6 +49,13 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
             return TreeErrors.FromRead(status, request.Path);
         }
 
+        if (request.IncludeSubtrees)
+        {
+            var reply = new SubtreePathRead(tree, access).ReadPage(request);
+            reply.Position = position;
+            return reply;
+        }
+
         var page = Page.Take(tree.EnumerateChildren(request.Path, request.After), request.Limit, name => name);
         return new ListChildrenResponse
         {

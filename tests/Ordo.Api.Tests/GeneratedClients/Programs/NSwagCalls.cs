@@ -271,7 +271,7 @@ async Task CallTreeAsync()
     await api.UpdateNodeAclAsync(path, null, null, null, null, new() { Acl = node.Acl });
     var child = await api.CreateSequentialNodeAsync("/app/50% ü-", null, null, null, null, new());
     Assert.Null((await api.GetNodeAsync(child.Path, NodeView.Metadata)).Data);
-    Assert.Equal(["50% ü-0000000000"], (await api.ListChildrenAsync(path, null, null)).Children);
+    Assert.Equal(["50% ü-0000000000"], (await api.ListChildrenAsync(path, null, null, null)).Children);
     Assert.Equal(2, (await api.GetSubtreeAsync(path)).Nodes.Count);
     Assert.Equal(
         NodeChangeKind.Updated,

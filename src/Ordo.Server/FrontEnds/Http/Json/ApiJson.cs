@@ -16,6 +16,7 @@ internal static class ApiJson
     public const string Base64Suffix = "Base64";
 
     private static readonly ConcurrentDictionary<MessageDescriptor, FieldDescriptor[]> FieldsByType = new();
+    private static readonly ConcurrentDictionary<Enum, string> NamesByValue = new();
 
     public static FieldDescriptor[] GetFields(MessageDescriptor type) =>
         FieldsByType.GetOrAdd(type, static message => [.. message.Fields.InDeclarationOrder()]);
@@ -31,11 +32,24 @@ internal static class ApiJson
 
     /// <summary>Whether a list is absent instead of empty. That keeps common responses short.</summary>
     public static bool IsAbsentIfEmpty(FieldDescriptor field) =>
-        field.FullName is "ordo.v1.NextResponse.numbers" or "ordo.v1.Problem.columns";
+        field.FullName
+            is "ordo.v1.NextResponse.numbers"
+                or "ordo.v1.Problem.columns"
+                or "ordo.v1.ListChildrenResponse.subtree_paths";
 
     /// <summary>Returns the values of an enum without the unspecified one, which JSON expresses by absence.</summary>
     public static IEnumerable<Enum> GetValues(EnumDescriptor type) =>
         type.Values.Where(value => value.Number != 0).Select(value => (Enum)Enum.ToObject(type.ClrType, value.Number));
 
-    public static string GetName(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
+    public static string GetName(Enum value)
+    {
+        if (NamesByValue.TryGetValue(value, out var name))
+        {
+            return name;
+        }
+
+        // A message can have any number as a value, so only the defined ones are kept.
+        name = JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
+        return Enum.IsDefined(value.GetType(), value) ? NamesByValue.GetOrAdd(value, name) : name;
+    }
 }
