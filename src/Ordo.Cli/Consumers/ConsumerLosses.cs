@@ -6,6 +6,7 @@ namespace Ordo.Cli.Consumers;
 internal static class ConsumerLosses
 {
     private const int MaxNamedConsumers = 100;
+    private const int MaxConcurrentReads = 16;
 
     /// <summary>Returns a sentence about those who have not read all messages before an offset.</summary>
     /// <param name="deletesConsumers">Whether the topic's consumers are affected even if they have caught up.</param>
@@ -46,17 +47,30 @@ internal static class ConsumerLosses
 
     /// <summary>Lists the consumers of all topics that the user may read.</summary>
     public static IAsyncEnumerable<ConsumerInfo> ListAllAsync(OrdoClient client) =>
-        client
-            .ListTopicsAsync()
-            .Where(info => info.ConsumerCount > 0)
-            .SelectMany((TopicInfo info, CancellationToken _) => ListIfTopicExistsAsync(client.GetTopic(info.Name)));
+        ListAllAsync(client.ListTopicsAsync(), topic => client.GetTopic(topic).ListConsumersAsync());
+
+    /// <summary>Lists the consumers in the order of their topics. It reads several topics at a time.</summary>
+    public static async IAsyncEnumerable<ConsumerInfo> ListAllAsync(
+        IAsyncEnumerable<TopicInfo> topics,
+        Func<string, IAsyncEnumerable<ConsumerInfo>> listConsumers
+    )
+    {
+        await foreach (var group in topics.Where(topic => topic.ConsumerCount > 0).Chunk(MaxConcurrentReads))
+        {
+            var lists = await Task.WhenAll(group.Select(topic => ListIfTopicExistsAsync(listConsumers(topic.Name))));
+            foreach (var consumer in lists.SelectMany(list => list))
+            {
+                yield return consumer;
+            }
+        }
+    }
 
     /// <summary>Another command may have deleted the topic since it was listed.</summary>
-    private static async ValueTask<IEnumerable<ConsumerInfo>> ListIfTopicExistsAsync(ITopic topic)
+    private static async Task<List<ConsumerInfo>> ListIfTopicExistsAsync(IAsyncEnumerable<ConsumerInfo> consumers)
     {
         try
         {
-            return await topic.ListConsumersAsync().ToListAsync();
+            return await consumers.ToListAsync();
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
         {
