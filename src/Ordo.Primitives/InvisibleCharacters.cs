@@ -1,5 +1,7 @@
 using System;
+using System.Buffers;
 using System.Globalization;
+using System.Linq;
 using System.Text;
 
 namespace Ordo.Primitives;
@@ -17,6 +19,13 @@ public static class InvisibleCharacters
     private const int TextStyleSelector = 0xFE0E;
     private const int EmojiStyleSelector = 0xFE0F;
     private const int Keycap = 0x20E3;
+
+    /// <summary>Most output has only these characters, which never need an escape.</summary>
+    private static readonly SearchValues<char> PlainAscii = SearchValues.Create([
+        .. Enumerable.Sequence(' ', '~', step: (char)1),
+        '\t',
+        '\n',
+    ]);
 
     /// <summary>Returns whether the UTF-16 code unit at an index belongs to an invisible character.</summary>
     /// <remarks>Half of a surrogate pair counts as invisible, because the other half may be written later.</remarks>
@@ -58,6 +67,11 @@ public static class InvisibleCharacters
     public static string Escape(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
+        if (!text.AsSpan().ContainsAnyExcept(PlainAscii))
+        {
+            return text;
+        }
+
         StringBuilder? escaped = null;
         for (var index = 0; index < text.Length; index++)
         {

@@ -16,6 +16,11 @@ public static class CsvCharacterEscaper
     /// </summary>
     public static string Escape(string text)
     {
+        if (!text.Contains('\\', StringComparison.Ordinal))
+        {
+            return InvisibleCharacters.Escape(text);
+        }
+
         var escaped = new StringBuilder(text.Length);
         for (var i = 0; i < text.Length; i++)
         {

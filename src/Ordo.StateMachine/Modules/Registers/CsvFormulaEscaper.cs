@@ -28,18 +28,20 @@ public static class CsvFormulaEscaper
     /// </param>
     public static string Escape(string text, bool afterCommas = false)
     {
-        var escaped = new StringBuilder(text.Length);
+        // Few cells need an escape, so the text is copied only when the first one is found.
+        StringBuilder? escaped = null;
         for (var i = 0; i < text.Length; i++)
         {
             if (IsPossibleCellStart(text, i, afterCommas) && NeedsEscape(text.AsSpan(i)))
             {
+                escaped ??= new StringBuilder().Append(text, 0, i);
                 escaped.Append(EscapePrefix);
             }
 
-            escaped.Append(text[i]);
+            escaped?.Append(text[i]);
         }
 
-        return escaped.ToString();
+        return escaped?.ToString() ?? text;
     }
 
     /// <summary>Undoes <see cref="Escape"/>.</summary>

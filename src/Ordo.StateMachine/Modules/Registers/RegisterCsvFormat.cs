@@ -25,7 +25,12 @@ public readonly record struct RegisterCsvFormat(bool UsesSemicolons, bool HasByt
 
     private string FormatField(string? field)
     {
-        var text = CsvFormulaEscaper.Escape(CsvCharacterEscaper.Escape(field ?? ""), afterCommas: UsesSemicolons);
+        if (string.IsNullOrEmpty(field))
+        {
+            return "";
+        }
+
+        var text = CsvFormulaEscaper.Escape(CsvCharacterEscaper.Escape(field), afterCommas: UsesSemicolons);
         return text.ContainsAny(CharactersThatNeedQuotes)
             ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
             : text;

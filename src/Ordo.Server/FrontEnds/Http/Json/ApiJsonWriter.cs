@@ -26,10 +26,15 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, Int64Form int64F
     /// <summary>The typical size of a field's name, its punctuation, and a number or time.</summary>
     private const int FieldBytes = 32;
 
+    private const int MaxReusedBufferBytes = 64 * 1024;
+
     /// <summary>Data with these control characters is not text.</summary>
     private static readonly SearchValues<byte> BinaryBytes = SearchValues.Create([
         .. Enumerable.Range(0, ' ').Append(0x7F).Except(['\t', '\n', '\r']).Select(code => (byte)code),
     ]);
+
+    /// <summary>The JSON library asks for over 4 KiB even for a short line, so each thread reuses a buffer.</summary>
+    private static readonly ThreadLocal<ArrayBufferWriter<byte>> LineBuffer = new(() => new(MaxReusedBufferBytes));
 
     /// <remarks>Relaxed escaping is safe, because the JSON is never embedded in HTML.</remarks>
     public Utf8JsonWriter Json { get; } =
@@ -43,8 +48,14 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, Int64Form int64F
     /// <summary>Returns a message as one line.</summary>
     public static string Format(IMessage message)
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        var buffer = LineBuffer.Value!;
+        buffer.ResetWrittenCount();
         Write(buffer, message, Int64Form.Safe);
+        if (buffer.Capacity > MaxReusedBufferBytes)
+        {
+            LineBuffer.Value = new(MaxReusedBufferBytes);
+        }
+
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
