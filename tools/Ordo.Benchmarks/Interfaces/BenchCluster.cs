@@ -61,7 +61,7 @@ internal sealed class BenchCluster(Inputs inputs, bool isSecured) : ResourceOwne
         var embedded = embedsLeader ? await EmbedLeaderAsync(stop) : null;
         Admin = CreateClient();
         await Admin.Admin.InitializeClusterAsync(cancellationToken: stop);
-        await Admin.Admin.TransferLeaderAsync(1, stop);
+        await Eventually.TrueAsync("member 1 is the leader", () => TryTransferLeaderAsync(stop));
         if (isSecured)
         {
             await RunCliAsync($"user create {User} --write  --backup --save-token token");
@@ -103,6 +103,19 @@ internal sealed class BenchCluster(Inputs inputs, bool isSecured) : ResourceOwne
         }
 
         return session;
+    }
+
+    /// <summary>The transfer fails while the first member is still catching up.</summary>
+    private async Task<bool> TryTransferLeaderAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await Admin.Admin.TransferLeaderAsync(1, stop) == 1;
+        }
+        catch (OrdoException)
+        {
+            return false;
+        }
     }
 
     private OrdoClient CreateClient() =>
