@@ -139,7 +139,9 @@ public enum CommandStatus
     /// </summary>
     PeriodClosed = 50,
 
-    /// <summary>The register has no such period.</summary>
+    /// <summary>
+    /// The register has no such period. From feature level 2, the payload is <see cref="PeriodNaming"/>.
+    /// </summary>
     PeriodNotFound = 51,
 
     /// <summary>
@@ -311,4 +313,7 @@ public enum CommandStatus
 
     /// <summary>The ephemeral nodes of the lease would exceed a limit in <see cref="TreeRules"/>.</summary>
     TooManyEphemerals = 123,
+
+    /// <summary>A <see cref="ClosePeriodsCommand"/> ends after today and after the last period in use.</summary>
+    PeriodNotBegun = 125,
 }

@@ -111,17 +111,58 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         await RunAsync($"seq close {sequence} all");
         await RunAsync($"seq trim {sequence} --through all --yes");
 
-        // Both IDs of series A are trimmed, but series B has never issued the ID 2.
+        // Every number of a trimmed period counts as used, although series B has never issued the ID 2.
         await File.WriteAllTextAsync(
             Path.Combine(cluster.WorkingDirectory, $"{sequence}-issued.csv"),
             "A-2\nB-1\nB-2\n",
             TestCancellationToken
         );
-        var check = await cluster.RunOrdoAsync("seq", "check", sequence, "--used", $"{sequence}-issued.csv");
-        Assert.Matches(@"description\nB-2 +in use, but not in the register$", string.Join('\n', check.OutputLines));
+        Assert.Contains(
+            "\"trimmedCount\":3",
+            await RunAsync($"seq check {sequence} --used {sequence}-issued.csv --json"),
+            StringComparison.Ordinal
+        );
 
         async Task<string> RunAsync(string command) =>
             string.Join('\n', await cluster.RunOrdoAndGetOutputAsync(command.Split(' ')));
+    }
+
+    [Fact]
+    public async Task Many_series_stay_short_and_a_year_of_days_closes_at_once()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await RunAsync($"seq create {sequence} --format {{series}}/{{yyyy}}{{MM}}{{dd}}-{{id}} --period day");
+        await using var client = TestClient.Create(cluster.MemberClients[0].ApiAddress);
+        var tills = Enumerable.Range(0, 200).Select(till => client.GetSequence(sequence).WithSeries($"T{till}"));
+        var date = new DateOnly(2025, 3, 1);
+        await Task.WhenAll(
+            tills.Select(async till => await till.NextNumberAsync(date, cancellationToken: TestCancellationToken))
+        );
+
+        var report = await RunAsync($"seq report {sequence} --period 2025-03-01");
+        Assert.InRange(report.Count, 50, 70);
+        Assert.Contains(report, line => line.StartsWith("All 200 series: 200 issued", StringComparison.Ordinal));
+        Assert.InRange((await RunAsync($"seq report {sequence} --period 2025-03-01 --all")).Count, 200, 220);
+        Assert.InRange((await RunAsync($"seq get {sequence}")).Count, 20, 35);
+
+        var wrongName = await cluster.RunOrdoAsync("seq", "close", sequence, "2025");
+        wrongName.AssertFailedWithOneErrorLine(ExitCodes.Rejected, "each day, so use a name such as 2026-12-31");
+        await RunAsync($"seq close {sequence} --through 2025-12-31");
+        Assert.EndsWith(
+            "is closed.",
+            (await RunAsync($"seq report {sequence} --period 2025-07-01"))[0],
+            StringComparison.Ordinal
+        );
+        await RunAsync($"seq trim {sequence} --through 2025-12-31 --yes");
+        Assert.StartsWith(
+            "trimmed through: 2025-03-01",
+            (await RunAsync($"seq get {sequence}"))[^1],
+            StringComparison.Ordinal
+        );
+
+        async Task<List<string>> RunAsync(string command) =>
+            [.. await cluster.RunOrdoAndGetOutputAsync(command.Split(' '))];
     }
 
     [Fact]
@@ -186,7 +227,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         await RunAsync($"seq close {sequence} all");
         await RunAsync($"seq trim {sequence} --through all --yes");
         Assert.Matches(
-            @"(?s)which is trimmed.*N-1 +N-4 .*Skipped the numbers N-2 to N-4. The reason was ""import""",
+            @"(?s)which is trimmed.*counters were trimmed.*Skipped the numbers N-2 to N-4. The reason was ""import""",
             await RunAsync($"seq report {sequence}")
         );
 

@@ -227,6 +227,13 @@ public sealed class NewerDataTests
         await using var restored = TestClient.Create(member.Http.ApiAddress);
         Assert.Equal(5, await restored.GetSequence("ids").NextAsync(Token));
         Assert.Null(await restored.GetSequence("unwanted").GetAsync(cancellationToken: Token));
+
+        // The resume has closed the period that the old cluster trimmed.
+        var closed = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            IssueAsync(restored.GetSequence("trimmed"), voids: false)
+        );
+        Assert.Equal(OrdoErrorCode.PeriodClosed, closed.ErrorCode);
+        await restored.GetSequence("trimmed").ReopenPeriodAsync("all", Token);
         foreach (var sequence in names.Select(name => restored.GetSequence(name)))
         {
             var voids = sequence.ListEntriesAsync(new RegisterFilter { Voided = true }, cancellationToken: Token);

@@ -68,29 +68,82 @@ internal static class RegisterCommands
         return command;
     }
 
-    public static CliCommand CreateCloseCommand() =>
-        CreatePeriodCommand(
+    public static CliCommand CreateCloseCommand()
+    {
+        var name = CreateNameArgument();
+        var period = CreatePeriodArgument();
+        period.Arity = ArgumentArity.ZeroOrOne;
+        var through = CommonOptions.Text("--through", "PERIOD", "Close this period and all earlier ones.");
+        var command = new CliCommand(
             "close",
             "Closes a period, so that the sequence issues no more numbers for that period.",
-            "closed",
-            (sequence, period) => sequence.ClosePeriodAsync(period)
-        );
+            "ordo seq close invoices 2025",
+            "ordo seq close receipts --through 2025-12-31"
+        )
+        {
+            name,
+            period,
+            through,
+        };
+        command.Validators.Add(result =>
+        {
+            var hasPeriod = result.GetResult(period) is { Tokens.Count: > 0 };
+            var hasThrough = result.GetResult(through) is not null;
+            if (hasPeriod == hasThrough)
+            {
+                result.AddError("specify either a period or --through");
+            }
+        });
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            if (parsed.GetValue(through) is { } last)
+            {
+                await sequence.ClosePeriodsAsync(last);
+                parsed.PrintResult($"all periods through {last} are closed");
+            }
+            else
+            {
+                await sequence.ClosePeriodAsync(parsed.GetRequiredValue(period));
+                parsed.PrintResult($"{parsed.GetRequiredValue(period)} is closed");
+            }
+        });
+        return command;
+    }
 
-    public static CliCommand CreateReopenCommand() =>
-        CreatePeriodCommand("reopen", "Lets a closed period issue numbers again.", "open", (sequence, period) =>
-            sequence.ReopenPeriodAsync(period)
-        );
+    public static CliCommand CreateReopenCommand()
+    {
+        var name = CreateNameArgument();
+        var period = CreatePeriodArgument();
+        var command = new CliCommand(
+            "reopen",
+            "Lets a closed period issue numbers again.",
+            "ordo seq reopen invoices 2025"
+        )
+        {
+            name,
+            period,
+        };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            await client.GetSequence(parsed.GetRequiredValue(name)).ReopenPeriodAsync(parsed.GetRequiredValue(period));
+            parsed.PrintResult($"{parsed.GetRequiredValue(period)} is open");
+        });
+        return command;
+    }
 
     public static CliCommand CreateTrimCommand()
     {
         var name = CreateNameArgument();
-        var through = CommonOptions.Text("--through", "PERIOD", "The last period to trim, such as 2015.");
+        var through = CommonOptions.Text("--through", "PERIOD", "The last period to trim, such as 2015 or 2015-12-31.");
         through.Required = true;
         var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "trim",
-            "Permanently deletes the entries and idempotency keys of a period and all earlier ones. The periods must "
-                + "be closed and past the key retention, and can never be reopened.",
+            "Permanently deletes the entries, idempotency keys and counters of a period and all earlier ones. The "
+                + "periods must be closed and past the key retention, and can never be reopened.",
             "ordo seq trim invoices --through 2015"
         )
         {
@@ -136,31 +189,10 @@ internal static class RegisterCommands
         }
     }
 
-    private static CliCommand CreatePeriodCommand(
-        string commandName,
-        string description,
-        string newState,
-        Func<ISequence, string, Task> change
-    )
-    {
-        var name = CreateNameArgument();
-        var period = new Argument<string>("period")
+    private static Argument<string> CreatePeriodArgument() =>
+        new("period")
         {
             Description = "The period, such as 2025, 2025-Q4, 2025-12, 2025-W52 or 2025-12-31.",
             HelpName = "PERIOD",
         };
-        var command = new CliCommand(commandName, description, $"ordo seq {commandName} invoices 2025")
-        {
-            name,
-            period,
-        };
-        command.SetAction(async parsed =>
-        {
-            using var client = await parsed.ConnectAsync();
-            var periodName = parsed.GetRequiredValue(period);
-            await change(client.GetSequence(parsed.GetRequiredValue(name)), periodName);
-            parsed.PrintResult($"{periodName} is {newState}");
-        });
-        return command;
-    }
 }

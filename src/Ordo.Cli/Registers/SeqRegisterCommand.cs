@@ -190,7 +190,8 @@ internal static class SeqRegisterCommand
         StandardError.WriteLine($"more numbers may follow. To continue, use --after {ShellCommand.Quote(nextAfter)}");
 
     private static bool MayHaveTrimmedNumbers(RegisterInfo register) =>
-        register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.Trimmed);
+        register is { OmittedPeriodCount: > 0 } or { TrimmedThrough: not null }
+        || register.Periods.Any(period => period.Trimmed);
 
     /// <summary>Prints one response. Entries are written as they arrive, because there can be millions.</summary>
     private static async Task PrintJsonAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output)

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Ordo.Cli.Audit;
@@ -14,14 +15,21 @@ namespace Ordo.Cli.Registers;
 /// <summary><c>ordo seq report</c>: summarizes one period of a register for an auditor.</summary>
 internal static class SeqReportCommand
 {
+    /// <summary>The most series, and the most closings of other periods, that the text has without --all.</summary>
+    private const int MaxRows = 50;
+
     public static CliCommand Create()
     {
         var name = RegisterCommands.CreateNameArgument();
         var period = CommonOptions.Text(
             "--period",
             "PERIOD",
-            "The period, such as 2026. Required unless the numbering never restarts."
+            "The period, such as 2026 or 2026-12-31. Required unless the numbering never restarts."
         );
+        var all = new Option<bool>("--all")
+        {
+            Description = $"List every series, and every closing of another period. The default is {MaxRows} of each.",
+        };
         var command = new CliCommand(
             "report",
             "Summarizes a period for an auditor. Shows the first and last number and the counts of each series, "
@@ -31,20 +39,22 @@ internal static class SeqReportCommand
         {
             name,
             period,
+            all,
         };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var periodName = parsed.GetValue(period) ?? await GetOnlyPeriodAsync(sequence);
-            var report = await ReadAsync(client, sequence, periodName);
+            var listsAll = parsed.GetValue(all) || parsed.WantsJson;
+            var report = await ReadAsync(client, sequence, periodName, listsAll);
             if (parsed.WantsJson)
             {
                 PrintJson(report);
             }
             else
             {
-                PrintText(report);
+                PrintText(report, listsAll);
             }
         });
         return command;
@@ -57,14 +67,21 @@ internal static class SeqReportCommand
             )
             : StateMachine.PeriodRule.NeverResettingPeriodName;
 
-    private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period)
+    private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period, bool listsAll)
     {
+        var request = new Proto.GetPeriodRequest { Name = sequence.Name, Period = period };
+        if (!listsAll)
+        {
+            request.Limit = MaxRows + 1; // The first item can be the settings of the period.
+        }
+
         var response = await client.ReadInvoker.InvokeReadAsync(
-            static (member, request, call) => member.Registers.GetPeriodAsync(request, call),
-            new Proto.GetPeriodRequest { Name = sequence.Name, Period = period },
+            static (member, get, call) => member.Registers.GetPeriodAsync(get, call),
+            request,
             CancellationToken.None
         );
-        var state = response.Counters.Any(counter => counter.ClosedAt is not null) ? "closed" : "open";
+        var isClosed = response.ClosedAt is not null || response.Counters.Any(counter => counter.ClosedAt is not null);
+        var state = isClosed ? "closed" : "open";
         List<Proto.RegisterEntry>? exceptions = null;
         try
         {
@@ -78,13 +95,15 @@ internal static class SeqReportCommand
         var history = new Proto.ListAuditRecordsRequest { Name = sequence.Name };
         var records = await AuditCommand.ListRecordsAsync(client, history).ToListAsync();
 
-        // A member of the previous version sends neither a position nor an offset.
+        // A member of the previous version sends no position, offset or totals, and ignores the limit.
         records.RemoveAll(record => response.Position > 0 && record.Offset > response.AuditOffset);
+        var counters = response.Counters.Where(counter => counter.HasFirstNumber);
         return new Report(
             sequence.Name,
             period,
             state,
-            [.. response.Counters.Where(counter => counter.HasFirstNumber)],
+            [.. listsAll || response.Totals is null ? counters : counters.Take(MaxRows)],
+            response.Totals,
             exceptions,
             records.FindAll(record => record.IsException),
             records.FindAll(IsListedChange),
@@ -121,11 +140,37 @@ internal static class SeqReportCommand
             .ToListAsync();
     }
 
-    private static void PrintText(Report report)
+    private static void PrintText(Report report, bool listsAll)
     {
         Console.Out.WriteLine($"Report of {report.Name} for the period {report.Period}, which is {report.State}.");
         Console.Out.WriteLine(AuditText.DescribeHistoryStart(report.HistoryStart));
         Console.Out.WriteLine();
+        PrintCounters(report);
+        PrintExceptions(report);
+
+        // A sequence with daily periods may be closed every day.
+        var otherClosings = report.Changes.Where(record =>
+            record.Action == "sequence.close"
+            && record.Details.TryGetValue("period", out var period)
+            && period != report.Period
+        );
+        var hidden = (listsAll ? [] : otherClosings.SkipLast(MaxRows)).Select(record => record.Offset).ToHashSet();
+        var changes = report.Changes.FindAll(record => !hidden.Contains(record.Offset));
+        PrintChanges("Changes to the sequence, in all periods", changes);
+        if (hidden.Count > 0)
+        {
+            Console.Out.WriteLine($"Earlier closings of other periods: {hidden.Count}. To list them, add --all.");
+        }
+    }
+
+    private static void PrintCounters(Report report)
+    {
+        if (report is { Exceptions: null, Counters: [] })
+        {
+            Console.Out.WriteLine("Numbers: unknown, because the counters were trimmed");
+            return;
+        }
+
         var table = new TextTable("series", "first", "last", "issued", "void", "skipped", "restored");
         foreach (var counter in report.Counters)
         {
@@ -141,8 +186,14 @@ internal static class SeqReportCommand
         }
 
         table.WriteToConsole();
-        PrintExceptions(report);
-        PrintChanges("Changes to the sequence, in all periods", report.Changes);
+        if (report.Totals is { CounterCount: > MaxRows } totals)
+        {
+            var hint = totals.CounterCount > report.Counters.Count ? " To list each one, add --all." : "";
+            Console.Out.WriteLine(
+                $"All {totals.CounterCount} series: {totals.IssuedCount} issued, {totals.VoidedCount} void, "
+                    + $"{totals.SkippedCount} skipped, {totals.RestoredCount} restored.{hint}"
+            );
+        }
     }
 
     private static void PrintExceptions(Report report)
@@ -219,6 +270,7 @@ internal static class SeqReportCommand
         string Period,
         string State,
         List<Proto.RegisterPeriod> Counters,
+        Proto.PeriodTotals? Totals,
         List<Proto.RegisterEntry>? Exceptions,
         List<Proto.AuditRecord> ExceptionalChanges,
         List<Proto.AuditRecord> Changes,

@@ -1,5 +1,6 @@
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 using Ordo.Server.Json;
 using Ordo.Server.Options;
 
@@ -8,6 +9,8 @@ namespace Ordo.Cli.Sequences;
 /// <summary>Describes sequences as text.</summary>
 internal static class SequencePrinter
 {
+    private const int MaxListedCounters = 20;
+
     public static void WarnIfSuspended(SequenceInfo? sequence)
     {
         if (sequence is { Suspended: true })
@@ -59,12 +62,19 @@ internal static class SequencePrinter
             yield return $"formats: {string.Join(", then ", register.Formats.Select(DescribeFormat))}";
         }
 
-        if (register.OmittedPeriodCount > 0)
+        if (register.TrimmedThrough is { } trimmedThrough)
         {
-            yield return $"earlier periods that are not shown: {register.OmittedPeriodCount}";
+            yield return $"trimmed through: {trimmedThrough}, last {register.LastTrimmedNumber}";
         }
 
-        foreach (var period in register.Periods)
+        var hiddenCount = register.OmittedPeriodCount + register.Periods.Count - MaxListedCounters;
+        if (hiddenCount > 0)
+        {
+            var report = ShellCommand.Mention($"ordo seq report {sequence.Name} --period PERIOD");
+            yield return $"earlier counters that are not shown: {hiddenCount} (see {report})";
+        }
+
+        foreach (var period in register.Periods.TakeLast(MaxListedCounters))
         {
             var last = period.LastNumber is null ? $"begins with {period.Start}" : $"last {period.LastNumber}";
             var trimmed = period.Trimmed ? ", trimmed" : "";

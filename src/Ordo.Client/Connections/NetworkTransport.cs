@@ -58,6 +58,7 @@ internal sealed class NetworkConnection : ITransportConnection
             {
                 HttpHandler = new TracePropagationHandler(new SendTrackingHandler(sender)),
                 DisposeHttpClient = true,
+                MaxReceiveMessageSize = ProtocolLimits.MaxResponseBytes,
             }
         );
         Invoker = _channel.CreateCallInvoker();

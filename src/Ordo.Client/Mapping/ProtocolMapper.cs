@@ -34,6 +34,8 @@ internal static partial class ProtocolMapper
         Map(source) with
         {
             MaxLength = source.HasMaxLength ? (int)source.MaxLength : null,
+            TrimmedThrough = source.HasTrimmedThrough ? source.TrimmedThrough : null,
+            LastTrimmedNumber = source.HasLastTrimmedNumber ? source.LastTrimmedNumber : null,
         };
 
     [UserMapping(Default = true)]

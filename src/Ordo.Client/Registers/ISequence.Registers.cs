@@ -11,7 +11,7 @@ public partial interface ISequence
     /// <see cref="InvalidOperationException"/>.
     /// </remarks>
     /// <param name="series">
-    /// 1 to 40 ASCII letters, digits, '.', '_' or '-'. A sequence can have 10,000 series. No two of them may differ
+    /// 1 to 40 ASCII letters, digits, '.', '_' or '-'. A sequence can have 60,000 series. No two of them may differ
     /// only by case.
     /// </param>
     /// <returns>A new handle. It keeps this handle's fence.</returns>
@@ -75,15 +75,26 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The change may have taken effect. A retry is safe.</exception>
     Task ClosePeriodAsync(string period, CancellationToken cancellationToken = default);
 
+    /// <summary>Closes a period and all earlier ones, including those without numbers.</summary>
+    /// <param name="throughPeriod">The last period to close, such as <c>2026</c> or <c>2026-12-31</c>.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The register or the period does not exist, or the period has not begun and is later than all numbers.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed. The call needs feature level 2.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The change may have taken effect. A retry is safe.</exception>
+    Task ClosePeriodsAsync(string throughPeriod, CancellationToken cancellationToken = default);
+
     /// <summary>Lets a closed period issue numbers again, unless it was trimmed.</summary>
     /// <inheritdoc cref="ClosePeriodAsync"/>
     Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default);
 
     /// <summary>Permanently deletes the entries, voids and idempotency keys of a period and all earlier ones.</summary>
-    /// <remarks>These periods keep their counters and formats, and can never issue a number again.</remarks>
+    /// <remarks>These periods also lose their counters, and can never issue a number again.</remarks>
     /// <param name="throughPeriod">The last period to delete, such as <c>2026</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The entries may still be deleted.</param>
-    /// <returns>The number of periods whose entries were deleted.</returns>
+    /// <returns>The number of periods whose entries or counters were deleted.</returns>
     /// <exception cref="OrdoRejectedException">
     /// Nothing was deleted. For example, a period with entries is open, or has keys within their retention.
     /// </exception>

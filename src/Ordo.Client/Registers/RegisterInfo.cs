@@ -26,6 +26,15 @@ public sealed record RegisterInfo
 
     /// <summary>How many earlier entries are missing from <see cref="Periods"/>.</summary>
     public int OmittedPeriodCount { get; init; }
+
+    /// <summary>
+    /// The last period whose counters a trim has deleted, or null. All numbers of it and of earlier periods count as
+    /// used.
+    /// </summary>
+    public string? TrimmedThrough { get; init; }
+
+    /// <summary>The last number of <see cref="TrimmedThrough"/>, or null.</summary>
+    public string? LastTrimmedNumber { get; init; }
 }
 
 /// <summary>One of the formats of a register.</summary>
@@ -56,7 +65,7 @@ public sealed record RegisterPeriodInfo
     /// <summary>The last formatted number, or null if there is none.</summary>
     public string? LastNumber { get; init; }
 
-    /// <summary>Whether the entries were deleted. The period can then never issue a number again.</summary>
+    /// <summary>Whether a trim at feature level 1 has deleted the entries. A later trim deletes this item.</summary>
     public bool Trimmed { get; init; }
 
     /// <summary>How many of the numbers are void.</summary>

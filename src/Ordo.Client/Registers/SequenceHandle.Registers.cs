@@ -115,6 +115,18 @@ internal sealed partial class SequenceHandle
             cancellationToken
         );
 
+    public Task ClosePeriodsAsync(string throughPeriod, CancellationToken cancellationToken = default) =>
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Registers.ClosePeriodsAsync(request, call),
+            new ClosePeriodsRequest
+            {
+                Name = name,
+                Fence = Fence,
+                ThroughPeriod = throughPeriod,
+            },
+            cancellationToken
+        );
+
     public Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default) =>
         client.WriteInvoker.InvokeAsync(
             static (member, request, call) => member.Registers.ReopenPeriodAsync(request, call),

@@ -5,13 +5,15 @@ namespace Ordo.Client;
 /// <param name="LastNumbers">The last number of each counter, whether or not it is void.</param>
 /// <param name="Deleted">True if the old cluster has deleted the sequence, so that the file does not create it.</param>
 /// <param name="Formats">All formats, oldest first, if there are several.</param>
+/// <param name="TrimmedThrough">The last period whose counters the old cluster has dropped, or null.</param>
 internal sealed record ExportedSequence(
     string Name,
     ExportedSettings? Settings = null,
     IReadOnlyList<string>? LastNumbers = null,
     IReadOnlyList<ExportedVoid>? Voids = null,
     bool? Deleted = null,
-    IReadOnlyList<ExportedFormat>? Formats = null
+    IReadOnlyList<ExportedFormat>? Formats = null,
+    string? TrimmedThrough = null
 )
 {
     /// <param name="sequence">The sequence, with its register if it has one.</param>
@@ -25,12 +27,14 @@ internal sealed record ExportedSequence(
     {
         var hasPlainId = sequence.Format is null && sequence.LastId >= sequence.Start;
         var formats = sequence.Register?.Formats.Select(entry => new ExportedFormat(entry.Format, entry.FromPeriod));
+        var lastNumbers = counters.Select(counter => counter.LastNumber).Append(sequence.Register?.LastTrimmedNumber);
         return new ExportedSequence(
             sequence.Name,
             ExportedSettings.From(sequence, counters),
-            hasPlainId ? [$"{sequence.LastId}"] : [.. counters.Select(counter => counter.LastNumber).OfType<string>()],
+            hasPlainId ? [$"{sequence.LastId}"] : [.. lastNumbers.OfType<string>()],
             [.. voids.Select(ExportedVoid.From)],
-            Formats: formats?.ToList() is { Count: > 1 } several ? several : null
+            Formats: formats?.ToList() is { Count: > 1 } several ? several : null,
+            TrimmedThrough: sequence.Register?.TrimmedThrough
         );
     }
 

@@ -63,6 +63,12 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
             .GroupBy(pair => pair.Key, pair => pair.Value)
             .Select(group => group.MaxBy(counter => counter.HighestId)!);
 
+    /// <summary>
+    /// The last period that the old cluster has trimmed, or null. Nobody knows the last numbers of the periods through
+    /// this one, so the resume closes them.
+    /// </summary>
+    public string? PeriodToClose { get; set; }
+
     /// <summary>The voids to repeat.</summary>
     public List<ExportedVoid> Voids { get; } = [];
 

@@ -195,6 +195,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             sequence.Errors.Add(cause);
         }
 
+        await PlanClosingAsync(sequence, exported).ConfigureAwait(false);
         if (voids.Count == 0 || sequence.IsDeleted || sequence.Errors.Count > 0)
         {
             return;
@@ -211,6 +212,17 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         else
         {
             await PlanVoidsAsync(sequence, voids).ConfigureAwait(false);
+        }
+    }
+
+    private async Task PlanClosingAsync(PlannedSequence sequence, List<ExportedSequence> exported)
+    {
+        // The names of periods sort by date.
+        var trimmed = exported.Select(item => item.TrimmedThrough).Max(StringComparer.Ordinal);
+        if (trimmed is not null && (sequence.IsSuspended || sequence.IsMissing))
+        {
+            var own = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
+            sequence.PeriodToClose = string.CompareOrdinal(trimmed, own?.Register?.TrimmedThrough) > 0 ? trimmed : null;
         }
     }
 
@@ -430,7 +442,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     {
         request.Name = sequence.Name;
         request.Definition = sequence.Definition?.ToRequest(sequence.Name, fence: null);
-        request.EarlierSeries.AddRange(sequence.NewSeries);
+        request.EarlierSeries.AddRange(sequence.NewSeries.Take(ProtocolLimits.MaxEarlierSeries));
         PreviewResumeResponse preview;
         try
         {

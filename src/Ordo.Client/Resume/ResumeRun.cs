@@ -129,6 +129,15 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 await VoidAsync(client.GetSequence(sequence.Name), exported, wasSuspended).ConfigureAwait(false);
             }
 
+            if (sequence.PeriodToClose is { } period)
+            {
+                await client.GetSequence(sequence.Name).ClosePeriodsAsync(period, stop).ConfigureAwait(false);
+                report(
+                    $"{sequence.Name}: The periods through {period} are closed, because the old cluster has trimmed "
+                        + "them. Do not reopen them, or their numbers can repeat."
+                );
+            }
+
             if (last is not null)
             {
                 await SendAsync(last).ConfigureAwait(false);
@@ -185,9 +194,9 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             return (raises, new() { Name = sequence.Name, Unused = true });
         }
 
-        // A number can be voided only once its counter has reached it.
+        // A number can be voided only once its counter has reached it. The same holds for closing a future period.
         var last = ToRequest(raises[^1].Used.Numbers, hasMore: false);
-        return (sequence.Voids.Count > 0 ? raises : raises[..^1], last);
+        return (sequence.Voids.Count > 0 || sequence.PeriodToClose is not null ? raises : raises[..^1], last);
 
         ResumeSequenceRequest ToRequest(IEnumerable<string> batch, bool hasMore) =>
             new()

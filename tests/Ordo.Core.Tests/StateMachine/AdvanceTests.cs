@@ -162,7 +162,7 @@ public sealed class AdvanceTests
         _driver.Next(Name, Date);
         Advance("R-2026-02-5");
 
-        var period = Assert.Single(_driver.State.Registers.DescribePeriod(Name, "2026").Counters);
+        var period = Assert.Single(_driver.State.Registers.DescribePeriod(Name, "2026").Report!.Counters);
         Assert.Equal(("R-2026-05-1", "R-2026-02-5"), (period.FirstFormattedNumber, period.LastFormattedNumber));
         Assert.Equal("R-2026-05-6", _driver.Next(Name, Date.AddMonths(-2)));
     }

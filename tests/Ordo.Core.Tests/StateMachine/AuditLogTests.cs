@@ -62,6 +62,7 @@ public sealed class AuditLogTests
             new AdvanceSequenceCommand("r", "R7"),
             new VoidNumberCommand("r", "R3", "unused"),
             new ClosePeriodCommand("r", "all"),
+            new ClosePeriodsCommand("r", "all"),
             new TrimRegisterCommand("r", "all"),
             new CreateTopicCommand("t", default),
             new UpdateRetentionCommand("t", MaxMessages: 5),
@@ -130,8 +131,9 @@ public sealed class AuditLogTests
         Assert.All(Read()[^3..], record => Assert.Equal(("closedPeriod", "2026"), record.Details[^1]));
         Assert.Contains(("suspended", "false"), Read()[^1].Details);
 
-        // A trim also closes the earlier periods that were never used.
-        Require(new TrimRegisterCommand("r", "2026"), "sequence.trim");
+        // This also closes the earlier periods that were never used.
+        Require(new ClosePeriodsCommand("r", "2026"), "sequence.close");
+        Assert.Equal([("throughPeriod", "2026"), ("issued", "0")], Read()[^1].Details);
         Require(new AdvanceSequenceCommand("r", "25-5"), "sequence.advance");
         Assert.Equal(("closedPeriod", "2025"), Read()[^1].Details[^1]);
     }
@@ -359,7 +361,7 @@ public sealed class AuditLogTests
         Require(new VoidNumberCommand("r", "R2026-1", "unused"), "number.void");
         Require(new ClosePeriodCommand("r", "2026"), "sequence.close");
         Require(new ClosePeriodCommand("r", "2026", IsClosed: false), "sequence.reopen");
-        Require(new ClosePeriodCommand("r", "2026"), "sequence.close");
+        Require(new ClosePeriodsCommand("r", "2026"), "sequence.close");
         Require(new TrimRegisterCommand("r", "2026"), "sequence.trim");
         Require(new DeleteSequenceCommand("r"), "sequence.delete");
         Require(new DeleteSequenceCommand("r", Purge: true), "sequence.purge");

@@ -126,7 +126,7 @@ public sealed class BoundedWorkTests
 
     [Theory]
     [InlineData(365, 50)]
-    [InlineData(2, SeriesRules.MaxSeriesPerRegister)]
+    [InlineData(2, 10_000)]
     public void Many_counters_are_read_closed_trimmed_and_removed_in_steps(int dayCount, int seriesCount)
     {
         CreateDailyRegister("{series}/");
@@ -137,7 +137,7 @@ public sealed class BoundedWorkTests
         for (var day = 0; day < dayCount; day++)
         {
             var close = new ClosePeriodCommand("r", $"{Date.AddDays(day):O}");
-            Assert.InRange(MeasureWork(close), 1, MemberOptions.DefaultMaxWorkPerStep);
+            Assert.InRange(MeasureWork(close), 1, CommandWork.Moderate);
         }
 
         AssertFitsInOneStep(new TrimRegisterCommand("r", "2026-12-31"), QuotaResource.Registers);

@@ -7,7 +7,11 @@ public sealed class RegisterFootprintTests
 
     private static readonly DateOnly FirstDay = new(2026, 1, 1);
 
-    private readonly StateMachineDriver _driver = new() { WallClockMs = 1_800_000_000_000 };
+    /// <summary>At the first feature level, a trim leaves only the counters.</summary>
+    private readonly StateMachineDriver _driver = new(new OrdoState(TestModules.Unaudited, FeatureLevel.Initial))
+    {
+        WallClockMs = 1_800_000_000_000,
+    };
     private readonly long _initialHeapBytes;
     private readonly long _initialChargedBytes;
 
@@ -32,8 +36,8 @@ public sealed class RegisterFootprintTests
     [Theory]
     [InlineData(1, 72)]
     [InlineData(50, 72)]
-    [InlineData(SeriesRules.MaxSeriesPerRegister, 100)]
-    public void A_trimmed_counter_costs_a_few_dozen_bytes(int seriesCount, int maxBytesPerCounter)
+    [InlineData(SeriesRules.InitialMaxSeriesPerRegister, 100)]
+    public void A_counter_costs_a_few_dozen_bytes(int seriesCount, int maxBytesPerCounter)
     {
         Issue(perPeriod: 1, seriesCount);
         _driver.ClusterTimeMs += IdempotencyKeyRules.DefaultRetentionMs;

@@ -222,15 +222,16 @@ public sealed class RegisterModelTests
                 return;
             }
 
+            if (year <= _lastTrimmedYear)
+            {
+                var advance = new AdvanceSequenceCommand(RegisterName, GetNumbers(year, series).Last().Text);
+                Assert.Equal(CommandStatus.PeriodTrimmed, _driver.Apply(advance).Status);
+                return;
+            }
+
             var date = _lastDates[(year, series)] = Max(_lastDates[(year, series)], new DateOnly(year, 7, 1));
             var ids = GetNextIds(year, series, count: 1 + random.Next(6));
-            _numbers.AddRange(
-                ids.Select(id => new Number(year, series, id, date, key: null)
-                {
-                    IsInRange = true,
-                    IsTrimmed = year <= _lastTrimmedYear,
-                })
-            );
+            _numbers.AddRange(ids.Select(id => new Number(year, series, id, date, key: null) { IsInRange = true }));
             AssertOk(new AdvanceSequenceCommand(RegisterName, _numbers[^1].Text));
         }
 
@@ -290,6 +291,7 @@ public sealed class RegisterModelTests
             Assert.Equal(CommandResult.Ok(new TrimmedRegister(years.Count)), result);
             _lastTrimmedYear = years.LastOrDefault(_lastTrimmedYear);
             _numbers.ForEach(number => number.IsTrimmed = number.Year <= _lastTrimmedYear);
+            _closedYears.RemoveWhere(year => year <= _lastTrimmedYear);
             VerifyRegister();
         }
 
@@ -405,7 +407,7 @@ public sealed class RegisterModelTests
             {
                 var numbers = _numbers.FindAll(n => $"{n.Year}" == period.Name && n.Series == period.Series);
                 Assert.Equal(numbers.LastOrDefault()?.Text, period.LastFormattedNumber);
-                Assert.Equal(int.Parse(period.Name) <= _lastTrimmedYear, period.IsTrimmed);
+                Assert.True(int.Parse(period.Name) > _lastTrimmedYear);
                 Assert.Equal(numbers.Count(n => n.VoidReason is not null), period.VoidedCount);
             }
         }

@@ -206,7 +206,7 @@ public sealed class RegisterRowModelTests
 
         private void VerifyCounts()
         {
-            var counters = State.Registers.DescribePeriod(Name, Period).Counters;
+            var counters = State.Registers.DescribePeriod(Name, Period).Report!.Counters;
             foreach (var series in _numbers.GroupBy(number => number.Series))
             {
                 var actual = counters.Single(counter => counter.Series == series.Key);

@@ -147,11 +147,14 @@ public sealed class SeriesAndFormatTests
         Assert.Equal(["A-2026-4", "B-2026-2", "C-2026-8", "D-2026-1"], [Next("A"), Next("B"), Next("C"), Next("D")]);
     }
 
-    [Fact]
-    public void Series_are_limited_and_count_against_the_quota_until_the_sequence_is_removed()
+    [Theory]
+    [InlineData(FeatureLevel.Initial, 10_000)]
+    [InlineData(FeatureLevel.Second, 60_000)]
+    public void Series_are_limited_and_count_against_the_quota_until_the_sequence_is_removed(int level, int limit)
     {
+        _driver = new StateMachineDriver(new OrdoState(TestModules.Unaudited, level));
         Create(WithSeries);
-        for (var index = 0; index < SeriesRules.MaxSeriesPerRegister; index++)
+        for (var index = 0; index < limit; index++)
         {
             Assert.Equal(CommandStatus.Ok, Issue($"{index:D5}").Status);
         }
@@ -159,12 +162,12 @@ public sealed class SeriesAndFormatTests
         Assert.Equal(CommandStatus.SeriesLimitExceeded, Issue("more").Status);
         AssertStatus(
             CommandStatus.Ok,
-            new IssueNumbersCommand(Name, Date.AddDays(1), IdempotencyKey: "last", Series: "09999")
+            new IssueNumbersCommand(Name, Date.AddDays(1), IdempotencyKey: "last", Series: $"{limit - 1:D5}")
         );
         Reload();
         var description = _driver.State.Registers.DescribeRegister(Name)!;
-        Assert.Equal((1, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
-        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 1_000_000, 1_400_000);
+        Assert.Equal((limit - 9_999, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
+        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 100 * limit, 140 * limit);
         Array.ForEach(["2026", "2027"], period => _driver.Apply(new ClosePeriodCommand(Name, period)));
         _driver.Apply(new DeleteSequenceCommand(Name, Purge: true));
         Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Registers));

@@ -46,6 +46,11 @@ public sealed class SortedRecordsTests
             var tail = version.Model.Where(entry => entry.Key >= start).Select(entry => entry.Value);
             Assert.True(version.Records.EnumerateFrom([]).SequenceEqual(version.Model.Values), $"seed {seed}");
             Assert.True(version.Records.EnumerateFrom(CreateKey(start)).SequenceEqual(tail), $"seed {seed}");
+
+            var shortened = version.Records.WithoutKeysBefore(CreateKey(start));
+            var first = CreateRecord(0);
+            Assert.True(shortened.EnumerateAll().SequenceEqual(tail), $"seed {seed}");
+            Assert.True(shortened.With(first, out _).EnumerateFrom([]).First() == first, $"seed {seed}");
         });
     }
 

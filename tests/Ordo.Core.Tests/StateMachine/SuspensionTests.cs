@@ -173,7 +173,7 @@ public sealed class SuspensionTests
         _driver.Require(Resume.After("inv", "INV-202610-006"));
         _driver.Require(new VoidNumberCommand("inv", "INV-202610-002", "unused"));
 
-        var period = Assert.Single(_driver.State.Registers.DescribePeriod("inv", "2026-10").Counters);
+        var period = Assert.Single(_driver.State.Registers.DescribePeriod("inv", "2026-10").Report!.Counters);
         Assert.Equal((1, 1, 1, 3), (period.IssuedCount, period.VoidedCount, period.RestoredCount, period.SkippedCount));
     }
 

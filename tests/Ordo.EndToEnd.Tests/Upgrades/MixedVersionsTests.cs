@@ -113,6 +113,7 @@ public sealed class MixedVersionsTests
             await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}", isRaised);
             await ResumeDeletedAsync(client, $"{prefix}.deleted.{member.MemberId}", isRaised);
             await VoidInsideRangeAsync(client.GetSequence($"{prefix}.ranges.{member.MemberId}"));
+            await TrimAsync(client.GetSequence($"{prefix}.trimmed.{member.MemberId}"), isRaised);
             await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
             await SwitchDeadLetterTopicAsync(client.GetTopic($"{prefix}.jobs.{member.MemberId}"), isRaised);
         }
@@ -173,6 +174,20 @@ public sealed class MixedVersionsTests
         );
         await invoices.AdvanceAsync("2026/11/5", cancellationToken: token);
         Assert.Equal(2, (await invoices.VoidNumberAsync("2026/10/2", "unused", token)).Id);
+    }
+
+    private static async Task TrimAsync(ISequence invoices, bool isRaised)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await invoices.CreateAsync(new SequenceOptions { Format = "{yyyy}-{id}", Period = NumberPeriod.Year }, token);
+        await invoices.NextNumberAsync(new DateOnly(2015, 1, 1), cancellationToken: token);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => invoices.ClosePeriodAsync("2015-01", token));
+        await (isRaised ? invoices.ClosePeriodsAsync("2015", token) : invoices.ClosePeriodAsync("2015", token));
+
+        Assert.Equal(1, await invoices.TrimAsync("2015", token));
+
+        var sequence = (await invoices.GetAsync(cancellationToken: token))!;
+        Assert.Equal(("2015-1", isRaised ? 0 : 1), (sequence.LastNumber, sequence.Register!.Periods.Count));
     }
 
     private static async Task ReplayFromOffsetAsync(ITopic orders)

@@ -118,6 +118,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task The_sequence_with_the_most_series_is_reported()
     {
         await _api.PutAsync("/v1/sequences/receipts", """{"format":"{series}-{id}"}""", _admin);

@@ -82,6 +82,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.ReopenPeriodAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.ExpireKeysAsync(Cancellation));
+        await AssertStaleAsync(fenced.ClosePeriodsAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.TrimAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.DeleteAsync(Cancellation));
 

@@ -168,19 +168,20 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Trimmed_period_keeps_its_counter_and_stays_closed(Transport transport)
+    public async Task Trimmed_period_loses_its_counter_and_stays_closed(Transport transport)
     {
         var token = TestCancellationToken;
         var invoices = await CreateFormattedSequenceAsync(transport, "trim");
         var issued = await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
         Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionCodeAsync(() => invoices.TrimAsync("2026", token)));
-        await invoices.ClosePeriodAsync("2026", token);
+        await invoices.ClosePeriodsAsync("2026", token);
 
         Assert.Equal(1, await invoices.TrimAsync("2026", token));
 
         Assert.Equal(0, await invoices.TrimAsync("2026", token));
-        var period = Assert.Single((await invoices.GetAsync(cancellationToken: token))!.Register!.Periods);
-        Assert.Equal((true, issued.Id), (period.Trimmed, period.LastId));
+        var register = (await invoices.GetAsync(cancellationToken: token))!.Register!;
+        Assert.Empty(register.Periods);
+        Assert.Equal(("2026", issued.Number), (register.TrimmedThrough, register.LastTrimmedNumber));
         Assert.Equal(
             OrdoErrorCode.Rejected,
             await GetRejectionCodeAsync(() => invoices.ReopenPeriodAsync("2026", token))

@@ -103,6 +103,22 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Periods_that_the_old_cluster_trimmed_after_the_backup_issue_no_numbers()
+    {
+        var client = await StartAsync(_hosts, Backup);
+        var export = await ReadAsync(
+            """{ "sequences": [{ "name": "inv", "lastNumbers": ["B/2090/4"], "trimmedThrough": "2090" }] }"""
+        );
+
+        await ResumeAsync(client, All with { Voids = [export] }, "ids,9", "inv,A/2026/3", "inv,B/2026/1");
+
+        var error = await Assert.ThrowsAsync<OrdoRejectedException>(() => NextAsync(client, "A"));
+        Assert.Equal(OrdoErrorCode.PeriodClosed, error.ErrorCode);
+        var later = client.GetSequence("inv").WithSeries("A");
+        Assert.Equal(1, (await later.NextNumberAsync(new DateOnly(2091, 1, 1), cancellationToken: Token)).Id);
+    }
+
+    [Fact]
     public async Task Late_file_of_voids_does_not_void_a_number_that_was_issued_again()
     {
         var client = await StartAsync(_hosts, Backup);

@@ -84,6 +84,7 @@ internal static class StateExercises
         foreach (var period in register.Periods)
         {
             yield return new ClosePeriodCommand(name, period.Name);
+            yield return new ClosePeriodsCommand(name, period.Name);
             yield return new TrimRegisterCommand(name, period.Name);
         }
     }

@@ -12,6 +12,9 @@ namespace Ordo.Simulation;
 /// </remarks>
 internal sealed class NumberUniquenessChecker
 {
+    /// <summary>How many of the days that a <see cref="ClosePeriodsCommand"/> closes are checked.</summary>
+    private const int CheckedClosedDays = 366;
+
     private readonly Dictionary<SequencePeriodKey, (long Last, ulong Position)> _lastIssuedBySequencePeriod = [];
     private readonly HashSet<SequencePeriodKey> _closedPeriods = [];
     private readonly Dictionary<string, long?> _marginsSinceBackup = [];
@@ -50,6 +53,12 @@ internal sealed class NumberUniquenessChecker
                 break;
             case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.RegisterName):
                 _closedPeriods.Add(SequencePeriodKey.ForPeriod(close.RegisterName, close.PeriodName));
+                break;
+            case ClosePeriodsCommand close
+                when IsPermanentSequence(close.RegisterName)
+                    && PeriodRule.TryParseDate(close.ThroughPeriodName, out var through):
+                var days = Enumerable.Range(0, CheckedClosedDays).Select(age => through.AddDays(-age));
+                _closedPeriods.UnionWith(days.Select(day => new SequencePeriodKey(close.RegisterName, day)));
                 break;
             case ClosePeriodCommand reopen when IsPermanentSequence(reopen.RegisterName):
                 _closedPeriods.Remove(SequencePeriodKey.ForPeriod(reopen.RegisterName, reopen.PeriodName));
@@ -90,12 +99,18 @@ internal sealed class NumberUniquenessChecker
     private bool StateCoversLastIssuedNumber(IStateView state, SequencePeriodKey counter)
     {
         var last = _lastIssuedBySequencePeriod[counter].Last;
-        return state.Registers.DescribeRegister(counter.Name) is { } register
-            ? register.Periods.Any(period =>
+        if (state.Registers.DescribeRegister(counter.Name) is not { } register)
+        {
+            return state.Sequences.TryGet(counter.Name, out var sequence) && sequence.LastId >= last;
+        }
+
+        // This checker keeps the counters of trimmed periods, so it still notices if one of them issues again.
+        var isTrimmed = PeriodRule.TryParseDate(register.TrimmedThrough, out var through) && counter.Date <= through;
+        return isTrimmed
+            || register.Periods.Any(period =>
                 SequencePeriodKey.ForPeriod(counter.Name, period.Name, period.Series) == counter
                 && period.LastIssuedId >= last
-            )
-            : state.Sequences.TryGet(counter.Name, out var sequence) && sequence.LastId >= last;
+            );
     }
 
     private void OnNumbersIssued(SequencePeriodKey counter, CommandExecution execution)

@@ -417,8 +417,13 @@ internal sealed partial class CommandGenerator
             return new TrimRegisterCommand(name, GetPeriodName(register, date));
         }
 
-        return oldest.ClosedAtMs > 0
-            ? new TrimRegisterCommand(name, oldest.Name)
+        if (oldest.ClosedAtMs > 0)
+        {
+            return new TrimRegisterCommand(name, oldest.Name);
+        }
+
+        return state.ClusterFeatureLevel >= FeatureLevel.Second && _random.NextBool(0.4)
+            ? new ClosePeriodsCommand(name, _random.NextBool(0.5) ? oldest.Name : GetPeriodName(register, date))
             : new ClosePeriodCommand(name, oldest.Name);
     }
 

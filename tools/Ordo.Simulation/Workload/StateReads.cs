@@ -153,7 +153,9 @@ internal static class StateReads
         {
             var name = PickSequenceName(state, random);
             var period = state.Registers.DescribeRegister(name)?.Periods is [.., var newest] ? newest.Name : "all";
-            return JoinWithCommas(state.Registers.DescribePeriod(name, period).Counters);
+            return state.Registers.DescribePeriod(name, period).Report is { } report
+                ? $"{report with { Counters = [] }} {JoinWithCommas(report.Counters)}"
+                : "";
         }), new("IRegistersView.ReadPage", (state, random) =>
         {
             var name = PickSequenceName(state, random);
@@ -188,7 +190,8 @@ internal static class StateReads
 
     private static string DescribeRegisterAsText(IStateView state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
-            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
+            ? $"{register.PeriodRule} {register.LastTrimmedNumber} {JoinWithCommas(register.Formats)} "
+                + JoinWithCommas(register.Periods)
             : "";
 
     private static string PreviewAsText(IStateView state, SeededRandom random)

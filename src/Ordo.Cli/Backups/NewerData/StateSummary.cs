@@ -7,6 +7,7 @@ namespace Ordo.Cli.Backups;
 /// <param name="Time">When the backup was taken, or else when the state last changed.</param>
 /// <param name="Restores">The restores that have led to the state, oldest first.</param>
 /// <param name="LastIds">The last ID of each counter that has issued one, even in a deleted sequence.</param>
+/// <param name="TrimmedThrough">For each sequence that has one, the last period whose counters were dropped.</param>
 /// <param name="Names">The names of the sequences, including the deleted ones.</param>
 /// <param name="MayHaveIssued">False if every sequence with numbers is still suspended.</param>
 internal sealed record StateSummary(
@@ -15,6 +16,7 @@ internal sealed record StateSummary(
     DateTimeOffset Time,
     IReadOnlyList<StateSummary.Restore> Restores,
     IReadOnlyDictionary<(string Name, string Period, string Series), long> LastIds,
+    IReadOnlyDictionary<string, string> TrimmedThrough,
     IReadOnlySet<string> Names,
     bool AreNewNamesSuspended,
     bool MayHaveIssued
@@ -26,8 +28,14 @@ internal sealed record StateSummary(
         var sequences = state.Sequences.EnumerateAfter("").ToList();
         var deletedNames = state.Sequences.EnumerateDeletedNames().ToList();
         Dictionary<(string Name, string Period, string Series), long> lastIds = [];
+        Dictionary<string, string> trimmedThrough = [];
         foreach (var sequence in sequences)
         {
+            if (state.Registers.DescribeRegister(sequence.Name)?.TrimmedThrough is { } period)
+            {
+                trimmedThrough[sequence.Name] = period;
+            }
+
             if (state.Registers.Summarize(sequence.Name) is null && sequence.LastId >= sequence.StartId)
             {
                 lastIds[(sequence.Name, "", "")] = sequence.LastId;
@@ -43,7 +51,7 @@ internal sealed record StateSummary(
             }
         }
 
-        var usedNames = lastIds.Keys.Select(key => key.Name).ToHashSet();
+        var usedNames = lastIds.Keys.Select(key => key.Name).Concat(trimmedThrough.Keys).ToHashSet();
         foreach (var name in deletedNames)
         {
             if (state.Sequences.FindLastIdOfDeleted(name) is { } lastId)
@@ -63,6 +71,7 @@ internal sealed record StateSummary(
             source.Backup?.Time ?? lastChange,
             restores,
             lastIds,
+            trimmedThrough,
             sequences.Select(sequence => sequence.Name).Concat(deletedNames).ToHashSet(),
             state.Sequences.AreNewNamesSuspended,
             MayHaveIssued: sequences.Exists(sequence => !sequence.IsSuspended && usedNames.Contains(sequence.Name))
@@ -73,12 +82,18 @@ internal sealed record StateSummary(
     }
 
     /// <summary>Returns the sequences that have a counter which is lower in another state, or missing there.</summary>
+    /// <remarks>A dropped counter counts as the highest, because its value is unknown and it issues no more.</remarks>
     public HashSet<string> FindNamesAheadOf(StateSummary other) =>
         [
             .. LastIds
                 .Where(pair => pair.Value > other.LastIds.GetValueOrDefault(pair.Key, -1))
+                .Where(pair => !other.HasDropped(pair.Key.Name, pair.Key.Period))
                 .Select(pair => pair.Key.Name),
+            .. TrimmedThrough.Where(pair => !other.HasDropped(pair.Key, pair.Value)).Select(pair => pair.Key),
         ];
+
+    private bool HasDropped(string name, string period) =>
+        period.Length > 0 && TrimmedThrough.TryGetValue(name, out var last) && string.CompareOrdinal(period, last) <= 0;
 
     private static Restore ToRestore(AuditRecord record)
     {

@@ -33,25 +33,26 @@ internal static class AuditSummary
             "sequence.resume" when Get("suspended") == "true" => "Resumed the sequence after a restore.",
             "sequence.resume" when Get("suspended") is null => "Resumed the sequence, or raised its counters.",
             "sequence.resume" => "Raised the counters past numbers in use, although the sequence was not suspended.",
+            "sequence.close" when Get("throughPeriod") is { } last => $"Closed all periods through {last}.",
             "sequence.close" => $"Closed the period {Get("period")}.",
             "sequence.reopen" => $"Reopened the period {Get("period")}.",
             "sequence.trim" => $"Removed the entries up to and including the period {Get("throughPeriod")}.",
             "number.void" => $"Voided {Get("number") ?? $"the number with the ID {Get("id")}"}.",
             _ => null,
         };
-        var sentences = record.Details.Select(detail => DescribeDetail(record.Action, detail.Name, detail.Value));
+        var sentences = record.Details.Select(detail => DescribeDetail(record, detail.Name, detail.Value));
         return change is null ? "" : string.Join(' ', sentences.OfType<string>().Prepend(change));
 
         string? Get(string name) => details.GetValueOrDefault(name);
     }
 
     /// <summary>Returns null for a default, and for a detail that the first sentence contains.</summary>
-    private static string? DescribeDetail(string action, string name, string value) =>
+    private static string? DescribeDetail(AuditRecord record, string name, string value) =>
         (name, value) switch
         {
             ("format", _) => $"The format is {Quote(value)}.",
             ("fromPeriod", _) => $"It applies from the period {value}.",
-            ("period", _) when action == "sequence.create" => $"The numbering restarts each {value}.",
+            ("period", _) when record.Action == "sequence.create" => $"The numbering restarts each {value}.",
             ("yearStart", not "01-01") => $"The year begins on {value} (month and day).",
             ("chronological", "true") => "Dates cannot go backward.",
             ("maxLength", _) => $"A number has at most {value} characters.",
@@ -59,8 +60,10 @@ internal static class AuditSummary
             ("step", not "1") => $"The step is {value}.",
             ("periodStartIds", _) => $"Some periods have their own first number: {value}.",
             ("keyRetentionMs", _) => $"Idempotency keys are kept for {FormatDuration(value)}.",
-            ("trimDelayMs", _) when action == "sequence.update" =>
+            ("trimDelayMs", _) when record.Action == "sequence.update" =>
                 $"New numbers with an idempotency key cannot be trimmed for {FormatDuration(value)}.",
+            ("issued", _) when record.Details.Any(detail => detail.Name == "throughPeriod") =>
+                $"Their count of valid numbers was {value}, without any trimmed periods.",
             ("issued", _) => $"Its count of valid numbers was {value}.",
             ("last", _) => $"Its last number was {value}.",
             ("used", _) => $"The numbers in use included {value}.",

@@ -75,6 +75,15 @@ internal static class RegisterOperations
         ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: true),
     };
 
+    public static readonly CommandOperation<ClosePeriodsRequest, Empty> ClosePeriods = new()
+    {
+        Validate = request =>
+            request.ThroughPeriod.Length == 0
+                ? "The request does not say what to close. Send the last period to close as throughPeriod."
+                : null,
+        ToCommand = request => new ClosePeriodsCommand(request.Name, request.ThroughPeriod),
+    };
+
     public static readonly CommandOperation<ReopenPeriodRequest, Empty> ReopenPeriod = new()
     {
         ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: false),
@@ -105,15 +114,22 @@ internal static class RegisterOperations
 
     private static OperationResult<GetPeriodResponse> ReadPeriod(GetPeriodRequest request, IStateView state)
     {
-        var (status, counters) = state.Registers.DescribePeriod(request.Name, request.Period);
-        return status == CommandStatus.Ok
-            ? new GetPeriodResponse
-            {
-                Counters = { counters.Select(RegisterMapper.ToPeriod) },
-                Position = state.Position,
-                AuditOffset = state.Topics.Find(AuditRules.TopicName)?.LastOffset ?? 0,
-            }
-            : RegisterErrors.FromRead(status, request.Name, number: "");
+        var limit = request.HasLimit ? ToInt32(request.Limit) : int.MaxValue;
+        var (status, report) = state.Registers.DescribePeriod(request.Name, request.Period, limit);
+        if (report is null)
+        {
+            return RegisterErrors.FromRead(status, state, request.Name, number: "");
+        }
+
+        return new GetPeriodResponse
+        {
+            Counters = { report.Counters.Select(RegisterMapper.ToPeriod) },
+            Position = state.Position,
+            AuditOffset = state.Topics.Find(AuditRules.TopicName)?.LastOffset ?? 0,
+            Trimmed = report.IsTrimmed,
+            ClosedAt = ProtobufTime.ToTimestampUnlessZero(report.ClosedAtMs),
+            Totals = RegisterMapper.ToTotals(report),
+        };
     }
 
     private static string? ValidateDate(string text) =>
@@ -177,6 +193,6 @@ internal static class RegisterOperations
         var position = request.HasPosition ? Math.Min(request.Position, state.Position) : state.Position;
         var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, position, EntriesPerRead);
         var number = request.HasNumber ? request.Number : request.After;
-        return page is null ? RegisterErrors.FromRead(status, request.Name, number) : page;
+        return page is null ? RegisterErrors.FromRead(status, state, request.Name, number) : page;
     }
 }

@@ -45,6 +45,7 @@ internal static class RegisterRoutes
             Route(Get, "/v1/sequences/{name}/periods/{period}", RegisterOperations.GetPeriod),
             Route(Post, "/v1/sequences/{name}/periods/{period}/close", RegisterOperations.ClosePeriod),
             Route(Post, "/v1/sequences/{name}/periods/{period}/reopen", RegisterOperations.ReopenPeriod),
+            Route(Post, "/v1/sequences/{name}/close", RegisterOperations.ClosePeriods),
             Route(Post, "/v1/sequences/{name}/trim", RegisterOperations.Trim),
         ];
 

@@ -210,8 +210,8 @@ internal static class SequenceOperations
         request switch
         {
             { Used: null, Unused: false, Omitted: null } => MissingEvidence,
-            { EarlierSeries.Count: > SeriesRules.MaxSeriesPerRegister } =>
-                $"Send at most {SeriesRules.MaxSeriesPerRegister:N0} earlier series.",
+            { EarlierSeries.Count: > ProtocolLimits.MaxEarlierSeries } =>
+                $"Send at most {ProtocolLimits.MaxEarlierSeries:N0} earlier series.",
 
             // Validate only the name here. An empty or overlong number must not fail the whole preview, because the
             // response lists it among the rejected numbers, like any other invalid one.

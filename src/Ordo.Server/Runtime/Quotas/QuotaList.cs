@@ -104,7 +104,7 @@ internal sealed class QuotaList(OrdoState state, Func<BudgetKind, IEnumerable<Me
 
     private QuotaStatus? DescribeSeries()
     {
-        const int maxCount = SeriesRules.MaxSeriesPerRegister;
+        var maxCount = SeriesRules.GetMaxSeries(state.ClusterFeatureLevel);
         var (name, count) = state.Registers.FindRegisterWithMostSeries() ?? ("", 0);
         var percent = GetPercent(count, maxCount);
         if (percent < Budget.WarningPercent)

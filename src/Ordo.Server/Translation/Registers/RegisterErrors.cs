@@ -32,8 +32,12 @@ internal static class RegisterErrors
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.NotFound,
-                $"'{name}' has no such period. A period has a name such as 2026, 2026-Q4 or 2026-W53. To list the "
-                    + $"periods, run {ShellCommand.Mention($"ordo seq get {name}")}."
+                $"'{name}' has no such period. {DescribePeriodNames((result.Payload as PeriodNaming)?.Rule)}"
+            ),
+            CommandStatus.PeriodNotBegun => new(
+                OrdoErrorCode.Rejected,
+                $"This period of '{name}' has not begun, and is later than all its numbers, so nothing was closed. "
+                    + "Check the period for typos. To close a future period, close it on its own."
             ),
             CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
             CommandStatus.NumberVoided => NumbersVoided(result.GetPayload<IssuedIds>()),
@@ -48,7 +52,7 @@ internal static class RegisterErrors
                     + "or series. Use the full formatted number, such as INV-2026-00017, instead of the ID."
             ),
             CommandStatus.PeriodTrimmed => PeriodTrimmed(command, name),
-            CommandStatus.PeriodNotClosed => PeriodNotClosed(result.GetPayload<RetainedPeriod>(), name),
+            CommandStatus.PeriodNotClosed => PeriodNotClosed(result.GetPayload<RetainedPeriod>(), command, name),
             CommandStatus.KeysStillRetained => KeysStillRetained(result.GetPayload<RetainedPeriod>(), name),
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.NotEmpty,
@@ -85,8 +89,8 @@ internal static class RegisterErrors
                     is ChangeFormatCommand { FromPeriod: not ("" or PeriodRule.NeverResettingPeriodName) } change =>
                 new(
                     OrdoErrorCode.Rejected,
-                    $"The period {change.FromPeriod} of '{name}' already has numbers, so it keeps its format. Begin "
-                        + "the new format in a period without numbers."
+                    $"The period {change.FromPeriod} of '{name}' has numbers or was trimmed, so it keeps its format. "
+                        + "Begin the new format in a later period without numbers."
                 ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.Rejected,
@@ -111,17 +115,21 @@ internal static class RegisterErrors
             CommandStatus.SeriesConflict => SeriesConflict(result.GetPayload<ConflictingSeries>(), name),
             CommandStatus.SeriesLimitExceeded => new(
                 OrdoErrorCode.Exhausted,
-                $"'{name}' cannot have more than {SeriesRules.MaxSeriesPerRegister} series. Use an existing series, "
-                    + "or create another sequence."
+                $"'{name}' cannot have more series. The limit is {SeriesRules.MaxSeriesPerRegister:N0}, or "
+                    + $"{SeriesRules.InitialMaxSeriesPerRegister:N0} at feature level 1. Use an existing series, or "
+                    + "create another sequence."
             ),
             CommandStatus.NumberTooLong => NumberTooLong(result.GetPayload<OverlongNumber>(), command, name),
             _ => null,
         };
 
     /// <param name="number">The requested document number, such as R-2026-00001, or an empty string.</param>
-    public static OperationError FromRead(CommandStatus status, string name, string number)
+    public static OperationError FromRead(CommandStatus status, IStateView state, string name, string number)
     {
-        var result = CommandResult.FromStatus(status);
+        var result =
+            status == CommandStatus.PeriodNotFound
+                ? CommandResult.FromStatus(status, new PeriodNaming(state.Registers.DescribeRegister(name)!.PeriodRule))
+                : CommandResult.FromStatus(status);
         return Find(result, command: null, name, number) ?? SequenceErrors.Find(result, command: null, name)!;
     }
 
@@ -148,6 +156,11 @@ internal static class RegisterErrors
                 OrdoErrorCode.PeriodClosed,
                 "The period of the document date was trimmed, so it is closed for good. Use a date in an open period."
             ),
+            AdvanceSequenceCommand => new(
+                OrdoErrorCode.PeriodClosed,
+                $"The period of this number was trimmed, so '{name}' can never issue it, and has nothing to skip. "
+                    + "Check the number for typos."
+            ),
             ClosePeriodCommand => new(
                 OrdoErrorCode.Rejected,
                 $"This period of '{name}' was trimmed, so it cannot reopen. Use a later period."
@@ -159,12 +172,39 @@ internal static class RegisterErrors
             ),
         };
 
-    private static OperationError PeriodNotClosed(RetainedPeriod period, string name) =>
-        new(
+    /// <param name="periodRule">The rule of the sequence. A result of feature level 1 lacks it.</param>
+    private static string DescribePeriodNames(PeriodRule? periodRule)
+    {
+        if (periodRule is not { } rule)
+        {
+            return "The name depends on how often the numbering restarts. It is like 2026 for a year, 2026-Q4 for a "
+                + "quarter, 2026-12 for a month, 2026-W53 for a week, and 2026-12-31 for a day.";
+        }
+
+        if (rule.Kind == PeriodKind.None)
+        {
+            return $"Its numbering never restarts, so its only period is '{PeriodRule.NeverResettingPeriodName}'.";
+        }
+
+        var fiscalYear = rule is { HasFiscalYear: true, Kind: not PeriodKind.Month }
+            ? $" Its year begins on {rule.YearStartText}, and is named after the calendar year of that day."
+            : "";
+        return $"Its numbering restarts each {rule.KindText}, so use a name such as {rule.ExampleName}, in the years "
+            + $"{PeriodRule.MinDocumentDate.Year} to {PeriodRule.MaxDocumentDate.Year}.{fiscalYear}";
+    }
+
+    private static OperationError PeriodNotClosed(RetainedPeriod period, Command? command, string name)
+    {
+        var selection =
+            command is TrimRegisterCommand trim && trim.ThroughPeriodName != period.PeriodName
+                ? $"--through {trim.ThroughPeriodName}"
+                : period.PeriodName;
+        return new(
             OrdoErrorCode.Rejected,
             $"The period {period.PeriodName} of '{name}' is open, so nothing was trimmed. Close it first with "
-                + $"{ShellCommand.Mention($"ordo seq close {name} {period.PeriodName}")}."
+                + $"{ShellCommand.Mention($"ordo seq close {name} {selection}")}."
         );
+    }
 
     private static OperationError KeysStillRetained(RetainedPeriod period, string name) =>
         new(

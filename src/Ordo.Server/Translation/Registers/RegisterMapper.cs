@@ -50,6 +50,8 @@ internal static class RegisterMapper
             Formats = { register.Formats.Select(entry => ToFormat(entry.From, entry.Format)) },
             Periods = { register.Periods.Select(ToPeriod) },
             OmittedPeriodCount = (uint)register.OmittedPeriodCount,
+            TrimmedThrough = register.TrimmedThrough ?? "",
+            LastTrimmedNumber = register.LastTrimmedNumber ?? "",
         }.WithoutEmptyFields();
 
     /// <remarks>A listing has millions of entries, for which <see cref="ReplyFields"/> is too slow.</remarks>
@@ -124,6 +126,16 @@ internal static class RegisterMapper
             SkippedCount = period.SkippedCount,
             RestoredCount = period.RestoredCount,
         }.WithoutEmptyFields();
+
+    public static PeriodTotals ToTotals(PeriodReport report) =>
+        new()
+        {
+            CounterCount = (uint)report.UsedCounterCount,
+            IssuedCount = report.IssuedCount,
+            VoidedCount = report.VoidedCount,
+            SkippedCount = report.SkippedCount,
+            RestoredCount = report.RestoredCount,
+        };
 
     private static RegisterFormat ToFormat(string fromPeriod, string format) =>
         new RegisterFormat { FromPeriod = fromPeriod, Format = format }.WithoutEmptyFields();

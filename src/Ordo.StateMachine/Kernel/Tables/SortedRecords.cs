@@ -89,9 +89,13 @@ internal abstract class SortedRecords
 
     /// <summary>Returns a set without a record for this key.</summary>
     /// <param name="removed">The record that had the key, or null.</param>
-    public SortedRecords Without(ReadOnlySpan<byte> key, out byte[]? removed)
+    public SortedRecords Without(ReadOnlySpan<byte> key, out byte[]? removed) => Shorten(Remove(key, out removed));
+
+    /// <summary>Returns a set without the records whose keys are less than this one. It does not visit them.</summary>
+    public SortedRecords WithoutKeysBefore(ReadOnlySpan<byte> key) => Shorten(RemoveBefore(key));
+
+    private static SortedRecords Shorten(SortedRecords root)
     {
-        var root = Remove(key, out removed);
         while (root is Branch { Children: [var onlyChild] })
         {
             root = onlyChild;
@@ -105,6 +109,9 @@ internal abstract class SortedRecords
 
     /// <summary>Returns this page without the key. The caller drops the page if it is empty.</summary>
     protected abstract SortedRecords Remove(ReadOnlySpan<byte> key, out byte[]? removed);
+
+    /// <summary>Returns this page without the smaller keys. The caller drops the page if it is empty.</summary>
+    protected abstract SortedRecords RemoveBefore(ReadOnlySpan<byte> key);
 
     protected abstract SortedRecords[] SplitInHalf();
 
@@ -136,6 +143,12 @@ internal abstract class SortedRecords
         {
             removed = Search(key, out var index) ? records[index] : null;
             return removed is null ? this : new Leaf([.. records.AsSpan(0, index), .. records.AsSpan(index + 1)]);
+        }
+
+        protected override SortedRecords RemoveBefore(ReadOnlySpan<byte> key)
+        {
+            Search(key, out var index);
+            return new Leaf(records[index..]);
         }
 
         protected override SortedRecords[] SplitInHalf() =>
@@ -184,6 +197,19 @@ internal abstract class SortedRecords
             }
 
             return removed is null ? this : ReplaceChild(index, [child]);
+        }
+
+        protected override SortedRecords RemoveBefore(ReadOnlySpan<byte> key)
+        {
+            var index = FindChildIndex(key);
+            var child = children[index].RemoveBefore(key);
+            var later = children[(index + 1)..];
+            if (child.Width > 0)
+            {
+                return new Branch([child, .. later]);
+            }
+
+            return later.Length > 0 ? new Branch(later) : Empty;
         }
 
         protected override SortedRecords[] SplitInHalf() =>

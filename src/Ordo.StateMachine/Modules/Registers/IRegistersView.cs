@@ -14,8 +14,9 @@ public interface IRegistersView
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);
 
-    /// <summary>Describes the counters of one period, ordered by series. An unused period may have none.</summary>
-    (CommandStatus Status, IReadOnlyList<PeriodDescription> Counters) DescribePeriod(string name, string period);
+    /// <summary>Describes one period. If the read is rejected, the report is null.</summary>
+    /// <param name="limit">The most counters to list.</param>
+    (CommandStatus Status, PeriodReport? Report) DescribePeriod(string name, string period, int limit = int.MaxValue);
 
     /// <summary>Lazily describes all counters of a register in order, without their first numbers.</summary>
     IEnumerable<PeriodDescription> EnumerateCounters(string name);

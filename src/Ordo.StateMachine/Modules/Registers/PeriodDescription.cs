@@ -24,6 +24,6 @@ public sealed record PeriodDescription(
     /// <inheritdoc cref="PeriodRow.RestoredCount"/>
     public long RestoredCount { get; init; }
 
-    /// <summary>How many numbers were issued and are not void.</summary>
-    public long IssuedCount => LastIssuedId - StartId + 1 - VoidedCount - SkippedCount - RestoredCount;
+    /// <inheritdoc cref="PeriodRow.IssuedCount"/>
+    public long IssuedCount { get; init; }
 }

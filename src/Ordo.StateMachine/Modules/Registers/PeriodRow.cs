@@ -51,6 +51,9 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
 
     public bool HasIssuedNumbers => LastIssuedId >= StartId;
 
+    /// <summary>How many numbers were issued and are not void.</summary>
+    public long IssuedCount => LastIssuedId - StartId + 1 - VoidedCount - SkippedCount - RestoredCount;
+
     public bool HasIssued(long id) => id >= StartId && id <= LastIssuedId;
 
     /// <summary>Changes the count of a kind. Issued numbers have no count of their own, as they are the rest.</summary>
@@ -63,9 +66,7 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
             _ => this,
         };
 
-    /// <remarks>
-    /// Most fields are differences, which are small. A register keeps this record for as long as it exists.
-    /// </remarks>
+    /// <remarks>Most fields are differences, which are small. A register can have millions of these records.</remarks>
     public void WriteTo(ByteWriter writer)
     {
         Key.Encode(SortedRecords.WriteHeader(writer, (byte)RegisterRecordKind.RegisterPeriod, Key.EncodedLength));

@@ -1,5 +1,6 @@
 using System;
 using System.Globalization;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -53,8 +54,11 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>The first day of the year as month and day, such as 07-01.</summary>
     public string YearStartText => $"{YearStartMonthDay / 100:00}-{YearStartMonthDay % 100:00}";
 
+    /// <summary>The name of some period, for messages.</summary>
+    public string ExampleName => GetPeriodName(GetPeriodStartDate(new DateOnly(2026, 12, 31)));
+
     /// <summary>Whether the year begins on a day other than January 1.</summary>
-    internal bool HasFiscalYear => YearStartMonthDay != JanuaryFirstMonthDay;
+    public bool HasFiscalYear => YearStartMonthDay != JanuaryFirstMonthDay;
 
     /// <summary>Parses a rule. Invalid input yields a rule that <see cref="Validate"/> rejects.</summary>
     /// <param name="kind">A kind in lowercase, such as "year", or null if the numbering never restarts.</param>
@@ -228,6 +232,16 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>Returns whether a number of a period can have a date, which may come from a damaged snapshot.</summary>
     internal bool IsInPeriod(DateOnly documentDate, DateOnly periodStart) =>
         documentDate <= MaxDocumentDate && GetPeriodStartDate(documentDate) == periodStart;
+
+    /// <summary>Reads a rule, which may be invalid.</summary>
+    internal static PeriodRule Read(scoped ref ByteReader reader) =>
+        new((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue));
+
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)Kind);
+        writer.WriteVarUInt64((ulong)YearStartMonthDay);
+    }
 
     private bool TryParseQuarterOrWeekName(string name, out DateOnly periodStart)
     {

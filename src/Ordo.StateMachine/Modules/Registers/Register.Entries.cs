@@ -22,7 +22,13 @@ internal sealed partial class Register
     /// <summary>Whether the register has numbers that are not trimmed.</summary>
     public bool HasEntries => _latestUsedPeriod is { } key && !IsTrimmed(key.StartDate);
 
+    /// <summary>The first day of the last trimmed period, or null unless the trim has dropped the counters.</summary>
+    public DateOnly? LastDroppedPeriod => Row.LastDroppedNumber is null ? null : Row.TrimmedBefore.AddDays(-1);
+
     public bool IsTrimmed(DateOnly periodStart) => periodStart < Row.TrimmedBefore;
+
+    /// <summary>Whether a period is trimmed and has no counters. All of its numbers then count as used.</summary>
+    public bool IsDropped(DateOnly periodStart) => periodStart <= LastDroppedPeriod;
 
     /// <summary>Raises a counter to the end of its next entries. The caller has checked the series and quota.</summary>
     /// <param name="entries">Consecutive entries with the same kind, document date and key retention.</param>
@@ -124,6 +130,24 @@ internal sealed partial class Register
     {
         Update(Row with { TrimmedBefore = periodStart.AddDays(1), CompleteSinceLogPosition = logPosition });
         _history.Trim(Row.RegisterName, Row.TrimmedBefore.DayNumber);
+    }
+
+    /// <summary>Removes the counters of the trimmed periods. Returns how many of these periods had numbers.</summary>
+    public int DropTrimmedCounters()
+    {
+        var periodCount = FindPeriodsWithNumbers(default).TakeWhile(IsTrimmed).Count();
+        if (periodCount == 0)
+        {
+            return 0;
+        }
+
+        var last = Periods
+            .EnumerateFrom(new PeriodKey(Row.TrimmedBefore, Series: ""), isDescending: true)
+            .First(row => row.HasIssuedNumbers && IsTrimmed(row.PeriodStartDate));
+        Update(Row with { LastDroppedId = last.LastIssuedId, LastDroppedNumber = FormatLastNumber(last) });
+        Periods.RemoveBefore(Row.TrimmedBefore);
+        _latestUsedPeriod = HasEntries ? _latestUsedPeriod : null;
+        return periodCount;
     }
 
     /// <summary>Finds the first number of the request that used a key.</summary>

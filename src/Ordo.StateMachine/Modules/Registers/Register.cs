@@ -36,14 +36,31 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     /// <inheritdoc cref="FormatSchedule.HasSeries"/>
     public bool HasSeries => _formats.HasSeries;
 
-    public bool HasIssuedNumbers => _latestUsedPeriod is not null;
+    public bool HasIssuedNumbers => _latestUsedPeriod is not null || LastDroppedPeriod is not null;
+
+    /// <summary>The first day of the latest period that has issued a number, or null if none has.</summary>
+    public DateOnly? LatestUsedPeriodStart => _latestUsedPeriod?.StartDate ?? LastDroppedPeriod;
 
     /// <summary>
-    /// The latest period that has issued a number. If no period has issued one, this is the latest period. Null if no
-    /// period exists.
+    /// The last ID of the latest period that has issued a number. If no period has issued one, this is the ID before
+    /// the start of the latest period. Null if no period exists.
     /// </summary>
-    public PeriodRow? LatestUsedOrNewestPeriod =>
-        _latestUsedPeriod is { } key ? Periods.Find(key) : FindFirst(Periods.Descending);
+    public long? LastId
+    {
+        get
+        {
+            if (_latestUsedPeriod is { } key)
+            {
+                return GetLastIssuedId(key);
+            }
+
+            return LastDroppedPeriod is null ? FindFirst(Periods.Descending)?.LastIssuedId : Row.LastDroppedId;
+        }
+    }
+
+    /// <summary>The last number of the latest period that has issued one, or null.</summary>
+    public string? LastNumber =>
+        _latestUsedPeriod is { } key ? FormatLastNumber(Periods.Find(key)!.Value) : Row.LastDroppedNumber;
 
     public PeriodKey GetPeriodKey(DateOnly date, string series) => new(Row.PeriodRule.GetPeriodStartDate(date), series);
 
@@ -51,18 +68,33 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public PeriodRow? FindSharedPeriod(DateOnly periodStart) => Periods.Find(new PeriodKey(periodStart, Series: ""));
 
     /// <summary>Returns when a period was closed, in Unix milliseconds, or 0 if it is open.</summary>
-    public long GetClosedAtMs(DateOnly periodStart) => FindSharedPeriod(periodStart)?.ClosedAtMs ?? 0;
+    public long GetClosedAtMs(DateOnly periodStart) =>
+        FindSharedPeriod(periodStart)?.ClosedAtMs ?? GetDefaultClosedAtMs(periodStart);
 
     /// <summary>
     /// Returns the row of a period. If the period does not exist, returns the row with which it would begin.
     /// </summary>
     public PeriodRow GetOrDraftPeriod(PeriodKey key, ulong owner) =>
-        Periods.Find(key) ?? new PeriodRow(key, FindSharedPeriod(key.StartDate)?.StartId ?? _defaultStartId, owner);
+        Periods.Find(key)
+        ?? new PeriodRow(key, FindSharedPeriod(key.StartDate)?.StartId ?? _defaultStartId, owner)
+        {
+            ClosedAtMs = key.Series.Length == 0 ? GetDefaultClosedAtMs(key.StartDate) : 0,
+        };
 
     /// <summary>
-    /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1.
+    /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1. In a
+    /// period whose counters were dropped, every ID counts as issued.
     /// </summary>
-    public long GetLastIssuedId(PeriodKey key) => GetOrDraftPeriod(key, owner: 0).LastIssuedId;
+    public long GetLastIssuedId(PeriodKey key) =>
+        IsDropped(key.StartDate) ? long.MaxValue : GetOrDraftPeriod(key, owner: 0).LastIssuedId;
+
+    /// <summary>Closes a period in all series, or reopens it if the time is 0.</summary>
+    public void SetClosedAt(DateOnly periodStart, long closedAtMs, ulong owner)
+    {
+        var shared = GetOrDraftPeriod(new PeriodKey(periodStart, Series: ""), owner);
+        var keyRetentionEndsAtMs = Periods.GetTotals(periodStart).KeyRetentionEndsAtMs;
+        SetPeriod(shared with { ClosedAtMs = closedAtMs, KeyRetentionEndsAtMs = keyRetentionEndsAtMs });
+    }
 
     /// <summary>Adds or changes a period. The caller must have checked the series and the quota.</summary>
     public void SetPeriod(in PeriodRow row)
@@ -124,6 +156,12 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         return GetKnownTemplate(first, LacksText(first) ? FindVoid(first)?.StatedDate : null).Format(first.Id);
     }
 
+    /// <summary>Returns the last number of a counter, or null if it has none.</summary>
+    public string? FormatLastNumber(in PeriodRow period) =>
+        period.HasIssuedNumbers
+            ? GetNumberTemplate(period.LastNumberDate, period.Series).Format(period.LastIssuedId)
+            : null;
+
     public NumberTemplate GetNumberTemplate(DateOnly date, string series)
     {
         if (_cachedTemplate is null || _cachedTemplate.DocumentDate != date || _cachedTemplate.Series != series)
@@ -141,7 +179,8 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public DateOnly FindNextUnusedPeriodStart()
     {
         var used = Periods.Descending.Where(static row => row.LastIssuedId >= row.StartId + row.VoidedCount);
-        return FindFirst(used) is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last.PeriodStartDate) : default;
+        var lastUsed = FindFirst(used)?.PeriodStartDate ?? LastDroppedPeriod;
+        return lastUsed is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last) : default;
     }
 
     /// <summary>Returns the first days of the periods from a date on that have numbers, in order.</summary>
@@ -203,7 +242,13 @@ internal sealed partial class Register : StoredRow<RegisterRow>
             return CommandStatus.NumberNotFound;
         }
 
-        var status = FindNumber(Periods.Find(GetPeriodKey(parsed.Date, parsed.Series)), parsed.Id, out number);
+        var key = GetPeriodKey(parsed.Date, parsed.Series);
+        if (IsDropped(key.StartDate))
+        {
+            return CommandStatus.PeriodTrimmed;
+        }
+
+        var status = FindNumber(Periods.Find(key), parsed.Id, out number);
         if (status != CommandStatus.Ok)
         {
             return status;
@@ -223,6 +268,12 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         }
 
         var candidates = Periods.Descending.Where(row => row.HasIssued(id)).Take(2).ToList();
+        if (LastDroppedPeriod is not null)
+        {
+            // A dropped period may have issued any ID.
+            return candidates.Count > 0 ? CommandStatus.NumberAmbiguous : CommandStatus.PeriodTrimmed;
+        }
+
         return candidates.Count > 1 ? CommandStatus.NumberAmbiguous : FindNumber(FindFirst(candidates), id, out number);
     }
 
@@ -275,6 +326,9 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         number = new RegisterNumber(period, id, GetEntry(period, id));
         return CommandStatus.Ok;
     }
+
+    private long GetDefaultClosedAtMs(DateOnly periodStart) =>
+        periodStart < Row.ClosedBefore && !IsTrimmed(periodStart) ? Row.ClosedAtMs : 0;
 
     private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);
 

@@ -36,6 +36,12 @@ internal static class RegisterAudit
                 ("period", close.PeriodName),
                 ("issued", table.CountIssued(name, close.PeriodName))
             ),
+            ClosePeriodsCommand close => AuditRecord.Create(
+                "sequence.close",
+                name,
+                ("throughPeriod", close.ThroughPeriodName),
+                ("issued", table.CountIssuedThrough(name, close.ThroughPeriodName))
+            ),
             TrimRegisterCommand trim => AuditRecord.Create(
                 "sequence.trim",
                 name,

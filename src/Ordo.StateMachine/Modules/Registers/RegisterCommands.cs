@@ -19,7 +19,7 @@ public abstract record RegisterCommand(string RegisterName) : Command
     private protected static string? ValidatePeriodName(string? name) =>
         name is { Length: > 0 and <= NumberFormat.MaxPatternLength }
             ? null
-            : "The period name is missing or too long. Specify the period that the numbers belong to, such as 2026.";
+            : "The period name is missing or too long. Specify a period of the sequence, such as 2026 or 2026-12-31.";
 }
 
 /// <summary>Creates a sequence with a register, or confirms that it exists with the same settings.</summary>
@@ -71,8 +71,7 @@ public sealed record CreateRegisterCommand(
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(FormatPattern);
-        writer.WriteByte((byte)PeriodRule.Kind);
-        writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
+        PeriodRule.WriteTo(writer);
         writer.WriteBool(IsChronological);
         writer.WriteVarUInt64((ulong)StartId);
         writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
@@ -96,7 +95,7 @@ public sealed record CreateRegisterCommand(
         var command = new CreateRegisterCommand(
             name,
             reader.ReadString(),
-            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
+            PeriodRule.Read(ref reader),
             reader.ReadBool(),
             (long)reader.ReadVarUInt64(),
             reader.ReadVarUInt64() is > 0 and var retention ? (long)retention : null
@@ -144,8 +143,7 @@ public sealed record CreateRegisterCommand(
         }
 
         var period = start.Key.Length <= ResourceNameRules.MaxLength ? $"period '{start.Key}'" : "period";
-        var example = PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)));
-        return $"Invalid {period}. Use a name such as {example}.";
+        return $"Invalid {period}. Use a name such as {PeriodRule.ExampleName}.";
     }
 }
 
@@ -171,7 +169,7 @@ public sealed record ChangeFormatCommand(string RegisterName, string FormatPatte
         ?? (
             FromPeriod.Length <= NumberFormat.MaxPatternLength
                 ? null
-                : "The period name is too long. Specify the first period of the format, such as 2027."
+                : "The period name is too long. Specify the first period of the format, such as 2027 or 2027-01-01."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -292,13 +290,30 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
     }
 }
 
+/// <summary>Closes a period and all earlier ones, even if they are unused. It must have begun or be in use.</summary>
+public sealed record ClosePeriodsCommand(string RegisterName, string ThroughPeriodName) : RegisterCommand(RegisterName)
+{
+    internal static CommandDefinition<ClosePeriodsCommand> Definition { get; } =
+        new(kind: 86, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()))
+        {
+            RequiredFeatureLevel = FeatureLevel.Second,
+        };
+
+    public override string? Validate() =>
+        SequenceRules.ValidateName(RegisterName) ?? ValidatePeriodName(ThroughPeriodName);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(ThroughPeriodName);
+}
+
 /// <summary>
 /// Deletes the entries, voids and idempotency keys of a period and of all earlier ones. Each of these periods that has
 /// entries must be closed and past the retention of its keys. On success, the payload is <see cref="TrimmedRegister"/>.
 /// </summary>
 /// <remarks>
-/// A trimmed period keeps its counters and format, and can neither reopen nor issue numbers. The trim ends at the last
-/// selected period that has entries, so a mistyped year cannot block the periods to come.
+/// A trimmed period keeps its format, and can neither reopen nor issue numbers. It keeps its counters only at feature
+/// level 1. The trim ends at the last selected period that has entries, so a mistyped year cannot block later ones.
 /// </remarks>
 public sealed record TrimRegisterCommand(string RegisterName, string ThroughPeriodName) : RegisterCommand(RegisterName)
 {

@@ -16,4 +16,11 @@ public sealed record RegisterDescription(
     IReadOnlyList<PeriodDescription> Periods,
     int MaxLength,
     int OmittedPeriodCount
-);
+)
+{
+    /// <summary>The last period whose counters a trim has dropped, or null. No earlier period is listed.</summary>
+    public string? TrimmedThrough { get; init; }
+
+    /// <summary>The last number of <see cref="TrimmedThrough"/>, or null.</summary>
+    public string? LastTrimmedNumber { get; init; }
+}

@@ -9,9 +9,9 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
 
     public string FormatPattern => register.FormatRows[^1].FormatPattern;
 
-    public long? LastId => register.LatestUsedOrNewestPeriod?.LastIssuedId;
+    public long? LastId => register.LastId;
 
-    public string? LastNumber => table.Summarize(register.Row.RegisterName)?.LastNumber;
+    public string? LastNumber => register.LastNumber;
 
     public bool HasIssuedNumbers => register.HasIssuedNumbers;
 

@@ -61,7 +61,28 @@ public sealed record ChangedFormat(string FromPeriod) : ResultPayload
     internal override void WriteFields(ByteWriter writer) => writer.WriteString(FromPeriod);
 }
 
-/// <summary>How many periods have lost their entries to a <see cref="TrimRegisterCommand"/>.</summary>
+/// <summary>The payload of <see cref="CommandStatus.PeriodNotFound"/> from feature level 2.</summary>
+public sealed record PeriodNaming(PeriodRule Rule) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 41, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => Rule.WriteTo(writer);
+
+    private static PeriodNaming Read(ref ByteReader reader)
+    {
+        var rule = PeriodRule.Read(ref reader);
+        if (rule.Validate() is not null)
+        {
+            reader.MarkFailed();
+        }
+
+        return new PeriodNaming(rule);
+    }
+}
+
+/// <summary>How many periods have lost their entries or counters to a <see cref="TrimRegisterCommand"/>.</summary>
 public sealed record TrimmedRegister(int PeriodCount) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =

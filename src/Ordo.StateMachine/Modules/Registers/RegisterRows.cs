@@ -22,6 +22,24 @@ internal readonly record struct RegisterRow(
     DateOnly TrimmedBefore = default
 ) : IStateRecord
 {
+    /// <summary>The ID of <see cref="LastDroppedNumber"/>.</summary>
+    public long LastDroppedId { get; init; }
+
+    /// <summary>
+    /// The last number of the trimmed periods, or null while they have their counters. A trim drops those from feature
+    /// level 2.
+    /// </summary>
+    public string? LastDroppedNumber { get; init; }
+
+    /// <summary>
+    /// A period that starts before this day, and has no row without a series, was closed at <see cref="ClosedAtMs"/>.
+    /// It has a value only from feature level 2.
+    /// </summary>
+    public DateOnly ClosedBefore { get; init; }
+
+    /// <summary>When <see cref="ClosedBefore"/> was last raised, in Unix milliseconds.</summary>
+    public long ClosedAtMs { get; init; }
+
     /// <remarks>The row does not store an owner. <see cref="Register"/> charges the owner of the sequence.</remarks>
     public Charge Charge => Charge.None;
 
@@ -29,31 +47,51 @@ internal readonly record struct RegisterRow(
     {
         writer.WriteByte((byte)RegisterRecordKind.Register);
         writer.WriteString(RegisterName);
-        writer.WriteByte((byte)PeriodRule.Kind);
-        writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
+        PeriodRule.WriteTo(writer);
         writer.WriteBool(EnforcesDateOrder);
         writer.WriteVarUInt64((ulong)MaxLength);
         writer.WriteVarUInt64(CompleteSinceLogPosition);
         writer.WriteVarUInt64((ulong)TrimmedBefore.DayNumber);
+        if (LastDroppedNumber is not null || ClosedBefore != default)
+        {
+            writer.WriteVarUInt64((ulong)LastDroppedId);
+            writer.WriteString(LastDroppedNumber ?? "");
+            writer.WriteVarUInt64((ulong)ClosedBefore.DayNumber);
+            writer.WriteVarUInt64((ulong)ClosedAtMs);
+        }
     }
 
     public static RegisterRow Read(ref ByteReader reader)
     {
         var row = new RegisterRow(
             reader.ReadString(),
-            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
+            PeriodRule.Read(ref reader),
             reader.ReadBool(),
             reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength),
             reader.ReadVarUInt64(),
             NumberFormatRow.ReadDate(ref reader)
         );
-        if (row.PeriodRule.Validate() is not null)
+        if (reader.RemainingBytes > 0)
+        {
+            row = row with
+            {
+                LastDroppedId = reader.ReadBoundedVarInt64(long.MaxValue),
+                LastDroppedNumber = reader.ReadString() is { Length: > 0 } number ? number : null,
+                ClosedBefore = NumberFormatRow.ReadDate(ref reader),
+                ClosedAtMs = reader.ReadBoundedVarInt64(CommandCodec.MaxUnixTimeMs),
+            };
+        }
+
+        if (row.PeriodRule.Validate() is not null || (row.LastDroppedNumber is not null && !row.HasTrimmedPeriod()))
         {
             reader.MarkFailed();
         }
 
         return row;
     }
+
+    private bool HasTrimmedPeriod() =>
+        TrimmedBefore != default && PeriodRule.IsPeriodStartDate(TrimmedBefore.AddDays(-1));
 }
 
 /// <summary>A format that applies from one period until the next format takes effect.</summary>

@@ -18,11 +18,15 @@ internal sealed partial class RegisterTable
         }
         else if (!rule.TryParsePeriodName(command.FromPeriod, out from))
         {
-            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
+            return RejectPeriodName(register);
         }
-        else if (register.GetFormat(from).Pattern != pattern && register.FindPeriodsWithNumbers(from).Contains(from))
+        else if (register.GetFormat(from).Pattern != pattern && IsUsed(register, from))
         {
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
+        }
+        else if (register.LastDroppedPeriod is { } dropped && from <= dropped)
+        {
+            from = rule.GetNextPeriodStartDate(dropped);
         }
 
         var previousRows = register.FormatRows.ToList();
@@ -40,6 +44,9 @@ internal sealed partial class RegisterTable
         var changed = new ChangedFormat(start == default ? "" : rule.GetPeriodName(start));
         return CommandResult.Ok(hasChanged: !rows.SequenceEqual(previousRows), changed);
     }
+
+    private static bool IsUsed(Register register, DateOnly periodStart) =>
+        register.IsDropped(periodStart) || register.Periods.GetTotals(periodStart).UsedCount > 0;
 
     /// <summary>Sets the format from a period on and returns null, or returns a rejection.</summary>
     private CommandResult? ScheduleFormat(Register register, string pattern, DateOnly from, CommandContext context)

@@ -9,9 +9,9 @@ internal sealed partial class RegisterTable
 {
     /// <summary>
     /// How many periods the description of a register lists. A register can have more periods than fit into one
-    /// response. The limit is enough for all series of the newest period.
+    /// response.
     /// </summary>
-    private const int MaxDescribedPeriods = SeriesRules.MaxSeriesPerRegister;
+    private const int MaxDescribedPeriods = 10_000;
 
     public RegisterDescription? DescribeRegister(string name)
     {
@@ -38,22 +38,36 @@ internal sealed partial class RegisterTable
             [.. periods],
             register.Row.MaxLength,
             Math.Max(0, register.Periods.Count - MaxDescribedPeriods)
-        );
+        )
+        {
+            TrimmedThrough = register.LastDroppedPeriod is { } dropped ? rule.GetPeriodName(dropped) : null,
+            LastTrimmedNumber = register.Row.LastDroppedNumber,
+        };
     }
 
-    public (CommandStatus Status, IReadOnlyList<PeriodDescription> Counters) DescribePeriod(string name, string period)
+    public (CommandStatus Status, PeriodReport? Report) DescribePeriod(string name, string period, int limit)
     {
         if (_sequences.Find(name)?.NumberRegister is not { } register)
         {
-            return (GetMissingStatus(name), []);
+            return (GetMissingStatus(name), null);
         }
 
-        return register.Row.PeriodRule.TryParsePeriodName(period, out var start)
-            ? (
-                CommandStatus.Ok,
-                [.. register.Periods.EnumerateSeries(start).Select(row => DescribePeriod(register, row))]
-            )
-            : (CommandStatus.PeriodNotFound, []);
+        if (!register.Row.PeriodRule.TryParsePeriodName(period, out var start))
+        {
+            return (CommandStatus.PeriodNotFound, null);
+        }
+
+        var counters = register.Periods.EnumerateSeries(start).Take(limit).Select(row => DescribePeriod(register, row));
+        var totals = register.Periods.GetTotals(start);
+        var report = new PeriodReport([.. counters], register.IsTrimmed(start), register.GetClosedAtMs(start))
+        {
+            UsedCounterCount = totals.UsedCount,
+            IssuedCount = totals.IssuedCount,
+            VoidedCount = totals.VoidedCount,
+            SkippedCount = long.CreateSaturating(totals.SkippedCount),
+            RestoredCount = totals.RestoredCount,
+        };
+        return (CommandStatus.Ok, report);
     }
 
     public IEnumerable<PeriodDescription> EnumerateCounters(string name) =>
@@ -65,7 +79,17 @@ internal sealed partial class RegisterTable
     public long CountIssued(string name, string period) =>
         _sequences.Find(name)?.NumberRegister is { } register
         && register.Row.PeriodRule.TryParsePeriodName(period, out var start)
-            ? register.Periods.EnumerateSeries(start).Sum(row => DescribeCounts(register, row).IssuedCount)
+            ? register.Periods.GetTotals(start).IssuedCount
+            : 0;
+
+    /// <summary>Adds up <see cref="CountIssued"/> for a period and the earlier ones that are not trimmed.</summary>
+    public long CountIssuedThrough(string name, string period) =>
+        _sequences.Find(name)?.NumberRegister is { } register
+        && register.Row.PeriodRule.TryParsePeriodName(period, out var through)
+            ? register
+                .Periods.EnumeratePeriodStarts(register.Row.TrimmedBefore)
+                .TakeWhile(start => start <= through)
+                .Sum(start => register.Periods.GetTotals(start).IssuedCount)
             : 0;
 
     public (string Name, int SeriesCount)? FindRegisterWithMostSeries()
@@ -99,18 +123,10 @@ internal sealed partial class RegisterTable
         return CreateSuccessResult(period.LastIssuedId + 1, count: 1, expiresAtMs: 0, template);
     }
 
-    public (string Format, string? LastNumber)? Summarize(string name)
-    {
-        if (_sequences.Find(name)?.NumberRegister is not { } register)
-        {
-            return null;
-        }
-
-        var lastNumber = register.LatestUsedOrNewestPeriod is { } period
-            ? DescribeCounts(register, period).LastFormattedNumber
+    public (string Format, string? LastNumber)? Summarize(string name) =>
+        _sequences.Find(name)?.NumberRegister is { } register
+            ? (register.FormatRows[^1].FormatPattern, register.LastNumber)
             : null;
-        return (register.FormatRows[^1].FormatPattern, lastNumber);
-    }
 
     /// <summary>
     /// Returns the number that a void refers to, and the name of its period if that is closed. Returns null if there is
@@ -250,15 +266,14 @@ internal sealed partial class RegisterTable
             register.Row.PeriodRule.GetPeriodName(row.PeriodStartDate),
             row.StartId,
             row.LastIssuedId,
-            row.HasIssuedNumbers
-                ? register.GetNumberTemplate(row.LastNumberDate, row.Series).Format(row.LastIssuedId)
-                : null,
+            register.FormatLastNumber(row),
             register.IsTrimmed(row.PeriodStartDate),
             row.VoidedCount,
             register.GetClosedAtMs(row.PeriodStartDate),
             row.Series
         )
         {
+            IssuedCount = row.IssuedCount,
             SkippedCount = row.SkippedCount,
             RestoredCount = row.RestoredCount,
         };

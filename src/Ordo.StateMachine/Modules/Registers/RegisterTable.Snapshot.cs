@@ -82,7 +82,7 @@ internal sealed partial class RegisterTable
             && register is { FormatRows.Count: > 0, HasSeries: true }
             && index == (ulong)register.Series.Count + 1
             && !register.Series.Contains(name)
-            && register.Series.Check(name) is null;
+            && register.Series.Check(name, SeriesRules.MaxSeriesPerRegister) is null;
         if (isValid)
         {
             register.Series.Add(name, owner);
@@ -99,6 +99,7 @@ internal sealed partial class RegisterTable
             !fields.HasFailed
             && register.FormatRows.Count > 0
             && rule.IsPeriodStartDate(row.PeriodStartDate)
+            && !register.IsDropped(row.PeriodStartDate)
             && (row.LastDocumentDate == default || rule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate))
             && (!row.HasIssuedNumbers || rule.IsInPeriod(row.FirstNumberDate, row.PeriodStartDate))
             && (!row.HasIssuedNumbers || rule.IsInPeriod(row.LastNumberDate, row.PeriodStartDate))

@@ -7,6 +7,9 @@ namespace Ordo.StateMachine;
 // This file raises the counters of a register past numbers that it has not issued. For example, a restored backup ends
 // at R-2026-00040, but R-2026-00042 is in use. One range record then stands for 41 and 42, and the period continues at
 // 43. A closed period is raised too, because it can be reopened. A rejected command changes nothing.
+//
+// A period whose counters were dropped can never issue a number. A resume accepts its numbers and has nothing to raise.
+// An advance is rejected, because it could not name a next number.
 internal sealed partial class RegisterTable
 {
     public ResumePreview PreviewResume(
@@ -64,10 +67,10 @@ internal sealed partial class RegisterTable
         {
             var row = register.GetOrDraftPeriod(key, owner: 0);
             var period = register.Row.PeriodRule.GetPeriodName(key.StartDate);
-            var last = row.HasIssuedNumbers
-                ? register.GetNumberTemplate(row.LastNumberDate, key.Series).Format(row.LastIssuedId)
-                : null;
-            preview.Counters.Add(new(period, key.Series, text, number.Id, last, number.Id - row.LastIssuedId));
+            var (last, ahead) = register.IsDropped(key.StartDate)
+                ? (text, 0)
+                : (register.FormatLastNumber(row), number.Id - row.LastIssuedId);
+            preview.Counters.Add(new(period, key.Series, text, number.Id, last, ahead));
         }
     }
 
@@ -138,7 +141,7 @@ internal sealed partial class RegisterTable
         foreach (var (index, text) in numbers.Index())
         {
             var rejection = ParseEndOfRange(register, text, isAdvance, out var number)
-                ?? register.Series.Check(number.Series, newSeries);
+                ?? (IsDropped(register, number) ? null : register.Series.Check(number.Series, MaxSeries, newSeries));
             if (rejection is not null)
             {
                 rejections.Add(new NumberRejection(index, rejection.Value));
@@ -168,11 +171,17 @@ internal sealed partial class RegisterTable
                 new UnrecognizedNumber(text, register.FormatRows[^1].FormatPattern)
             ),
             { Id: long.MaxValue } => CommandResult.FromStatus(CommandStatus.SequenceExhausted),
+            _ when IsDropped(register, number) => isAdvance
+                ? CommandResult.FromStatus(CommandStatus.PeriodTrimmed)
+                : null,
             _ => CheckLength(register, text)
-                ?? register.Series.Check(number.Series)
+                ?? register.Series.Check(number.Series, MaxSeries)
                 ?? CheckDistance(register, text, isAdvance, number),
         };
     }
+
+    private static bool IsDropped(Register register, ParsedNumber number) =>
+        register.IsDropped(register.Row.PeriodRule.GetPeriodStartDate(number.Date));
 
     private static CommandResult? CheckDistance(Register register, string text, bool isAdvance, ParsedNumber number)
     {

@@ -25,6 +25,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     public override string SectionName => "registers";
 
+    private int MaxSeries => SeriesRules.GetMaxSeries(services.Core.ClusterFeatureLevel);
+
     private IEnumerable<Register> AllRegisters =>
         _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>();
 
@@ -38,6 +40,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
+        registry.AddCommand(ClosePeriodsCommand.Definition, OnExistingRegister<ClosePeriodsCommand>(ClosePeriods));
         registry.AddCommand(TrimRegisterCommand.Definition, OnExistingRegister<TrimRegisterCommand>(Trim));
         registry.AddResults(
             DistantNumber.Definition,
@@ -48,6 +51,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             OverlongNumber.Definition,
             ConflictingSeries.Definition,
             ChangedFormat.Definition,
+            PeriodNaming.Definition,
             SettingMismatch.Definition
         );
         registry.AddView<IRegistersView>(this);
@@ -61,7 +65,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         command switch
         {
             TrimRegisterCommand => AuditLimit.Unlimited,
-            VoidNumberCommand or ClosePeriodCommand { IsClosed: true } => AuditLimit.Margin,
+            VoidNumberCommand or ClosePeriodCommand { IsClosed: true } or ClosePeriodsCommand => AuditLimit.Margin,
             _ => AuditLimit.Early,
         };
 
@@ -144,7 +148,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     )
     {
         var (periodStart, series) = period.Key;
-        if ((CheckSeriesPresence(register, series.Length > 0) ?? register.Series.Check(series)) is { } rejection)
+        var rejection = CheckSeriesPresence(register, series.Length > 0) ?? register.Series.Check(series, MaxSeries);
+        if (rejection is not null)
         {
             return rejection;
         }
@@ -225,7 +230,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             var existing = create.PeriodRule.TryParsePeriodName(name, out var periodStart)
                 ? register.FindSharedPeriod(periodStart)?.StartId
                 : null;
-            if (existing != requested)
+
+            // An application that declares the start of a period must still start after that period is trimmed.
+            if (existing != requested && !register.IsDropped(periodStart))
             {
                 var existingText = existing is null ? "" : $"{name}={existing}";
                 return new SettingMismatch(ResourceSetting.PeriodStartId, existingText, $"{name}={requested}");
@@ -337,75 +344,6 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         services.HasFeatureLevel(FeatureLevel.Second)
             ? register.GetKnownTemplate(number, statedDate)
             : register.GetNumberTemplate(number);
-
-    private CommandResult CloseOrReopenPeriod(Register register, ClosePeriodCommand close, CommandContext context)
-    {
-        if (!register.Row.PeriodRule.TryParsePeriodName(close.PeriodName, out var periodStart))
-        {
-            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
-        }
-
-        if (register.IsTrimmed(periodStart))
-        {
-            return close.IsClosed
-                ? CommandResult.Ok(hasChanged: false)
-                : CommandResult.FromStatus(CommandStatus.PeriodTrimmed);
-        }
-
-        var isClosed = register.GetClosedAtMs(periodStart) > 0;
-        if (isClosed == close.IsClosed)
-        {
-            return CommandResult.Ok(hasChanged: false);
-        }
-
-        // Closing a period that has entries comes before trimming it, so it must work in a full cluster.
-        var keysExpireAtMs = register
-            .Periods.EnumerateSeries(periodStart)
-            .Max(static row => (long?)row.KeyRetentionEndsAtMs);
-        var isUnused = keysExpireAtMs is null;
-        if (isUnused && CheckQuota(RegisterFootprint.PerNewPeriod, context) is { } rejection)
-        {
-            return rejection;
-        }
-
-        var period = register.GetOrDraftPeriod(new PeriodKey(periodStart, Series: ""), context.OwnerUserId);
-        var closedAtMs = close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0;
-        register.SetPeriod(period with { ClosedAtMs = closedAtMs, KeyRetentionEndsAtMs = keysExpireAtMs ?? 0 });
-        return CommandResult.Ok();
-    }
-
-    private static CommandResult Trim(Register register, TrimRegisterCommand trim, CommandContext context)
-    {
-        var rule = register.Row.PeriodRule;
-        if (!rule.TryParsePeriodName(trim.ThroughPeriodName, out var through))
-        {
-            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
-        }
-
-        var periodStarts = register.FindPeriodsWithEntries().TakeWhile(start => start <= through).ToList();
-        foreach (var periodStart in periodStarts)
-        {
-            if (register.FindSharedPeriod(periodStart) is not { ClosedAtMs: > 0 } closed)
-            {
-                var open = new RetainedPeriod(rule.GetPeriodName(periodStart), KeyRetentionEndsAtMs: 0);
-                return CommandResult.FromStatus(CommandStatus.PeriodNotClosed, open);
-            }
-
-            // A retry with a later date would otherwise get a second number.
-            if (closed.KeyRetentionEndsAtMs > context.ClusterTimeMs)
-            {
-                var retained = new RetainedPeriod(rule.GetPeriodName(periodStart), closed.KeyRetentionEndsAtMs);
-                return CommandResult.FromStatus(CommandStatus.KeysStillRetained, retained);
-            }
-        }
-
-        if (periodStarts is [.., var last])
-        {
-            register.TrimThrough(last, context.LogPosition);
-        }
-
-        return CommandResult.Ok(hasChanged: periodStarts.Count > 0, new TrimmedRegister(periodStarts.Count));
-    }
 
     private static CommandResult CreateSuccessResult(
         long first,

@@ -12,13 +12,20 @@ public static class SeriesRules
     /// <summary>The maximum length of a series. It is enough for a UUID.</summary>
     public const int MaxLength = 40;
 
-    public const int MaxSeriesPerRegister = 10_000;
+    /// <summary>The limit from feature level 2. The index of a series has 16 bits.</summary>
+    public const int MaxSeriesPerRegister = 60_000;
+
+    /// <summary>The limit at feature level 1.</summary>
+    public const int InitialMaxSeriesPerRegister = 10_000;
 
     /// <summary>
     /// The most formats that a register with series can have. The state machine compares a new format with every
     /// earlier one for each length of a series, and all other commands wait in the meantime.
     /// </summary>
     public const int MaxFormatsPerRegister = 16;
+
+    public static int GetMaxSeries(int featureLevel) =>
+        featureLevel >= FeatureLevel.Second ? MaxSeriesPerRegister : InitialMaxSeriesPerRegister;
 
     /// <summary>Returns an error message if a series is invalid, and otherwise null. An empty one is valid.</summary>
     public static string? Validate(string series) =>

@@ -33,7 +33,7 @@ internal sealed class SeriesTable(RecordTracker tracker)
 
     /// <summary>Returns a rejection unless a series can be used together with the existing ones.</summary>
     /// <param name="added">The other new series of the request, ignoring case. An accepted new one joins them.</param>
-    public CommandResult? Check(string series, HashSet<string>? added = null)
+    public CommandResult? Check(string series, int maxCount, HashSet<string>? added = null)
     {
         if (series.Length == 0)
         {
@@ -48,7 +48,7 @@ internal sealed class SeriesTable(RecordTracker tracker)
                 : CommandResult.FromStatus(CommandStatus.SeriesConflict, new ConflictingSeries(series, existing));
         }
 
-        if (Count + (added?.Count ?? 0) >= SeriesRules.MaxSeriesPerRegister)
+        if (Count + (added?.Count ?? 0) >= maxCount)
         {
             return CommandResult.FromStatus(CommandStatus.SeriesLimitExceeded);
         }

@@ -120,7 +120,7 @@ async Task CallRegistersAsync()
     await api.ClosePeriodAsync("invoices", period, null, null, null, null);
     Assert.NotNull((await api.GetSequenceAsync("invoices", null)).Register.Periods.Single().ClosedAt);
     await api.ReopenPeriodAsync("invoices", period, null, null, null, null);
-    await api.ClosePeriodAsync("invoices", period, null, null, null, null);
+    await api.ClosePeriodsAsync("invoices", null, null, null, null, new() { ThroughPeriod = period });
     var trim = new TrimRegisterBody { ThroughPeriod = period };
     Assert.Equal(1, (await api.TrimRegisterAsync("invoices", null, null, null, null, trim)).PeriodCount);
 }

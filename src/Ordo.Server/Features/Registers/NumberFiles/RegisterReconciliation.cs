@@ -244,10 +244,17 @@ internal sealed class RegisterReconciliation
                 return;
             }
 
+            // The names of periods sort by date.
+            if (_register.HasTrimmedThrough && string.CompareOrdinal(period, _register.TrimmedThrough) <= 0)
+            {
+                _result.TrimmedCount++;
+                return;
+            }
+
             // A series that has no numbers yet starts at the start ID of its period.
             var known = _periods.GetValueOrDefault((period, series)) ?? _periods.GetValueOrDefault((period, ""));
             var isBeforeFirstPeriod =
-                _register is { OmittedPeriodCount: 0, Periods: [var first, ..] }
+                _register is { OmittedPeriodCount: 0, HasTrimmedThrough: false, Periods: [var first, ..] }
                 && string.CompareOrdinal(period, first.Name) < 0;
             if (isBeforeFirstPeriod || id < known?.Start)
             {

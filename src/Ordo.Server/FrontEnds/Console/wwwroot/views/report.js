@@ -2,7 +2,7 @@
 import { useContext } from 'preact/hooks';
 import { get, getList, segment } from '../api.js';
 import { Card, ClusterName, Page, button, empty, facts, html, loaded, table } from '../components.js';
-import { formatTime, shell, timeZone } from '../format.js';
+import { formatCount, formatTime, shell, timeZone } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 import { History, changeColumns, truncationWarning } from './history.js';
@@ -10,21 +10,22 @@ import { entryColumns, registerPath } from './register.js';
 import { countColumns, sequencePath } from './sequences.js';
 
 const maxRows = 5000;
+const maxCounters = 100;
 
 export function Report({ name, period }) {
   const result = useQuery(signal => loadReport(name, period, signal), [name, period], 30_000);
   const clusterName = useContext(ClusterName);
   const command = shell`ordo seq report ${name} --period ${period}`;
-  const render = ({ counters, exceptions, records, closedAt, loadedAt }) => html`
+  const render = ({ counters, totals, exceptions, records, state, loadedAt }) => html`
     <${Card}>
       ${facts({
         Cluster: clusterName,
-        Period: closedAt ? `closed at ${formatTime(closedAt)}` : 'open',
+        Period: state,
         'As of': formatTime(loadedAt),
         'Time zone': timeZone,
       })}
     <//>
-    <${Card} title="Numbers">${counters.length > 0 ? counterTable(counters) : empty('There are no numbers.')}<//>
+    <${Card} title="Numbers">${numbers(counters, totals, exceptions === null, command)}<//>
     <${Card} title="Exceptions">${exceptionTable(exceptions, command)} ${changeTable(records, command)}<//>
     <${History} name=${name} maxRows=${maxRows} />
   `;
@@ -37,16 +38,33 @@ export function Report({ name, period }) {
 }
 
 async function loadReport(name, period, signal) {
-  const { counters, position, auditOffset } = await get(`${sequencePath(name)}/periods/${segment(period)}`, {}, signal);
-  const isTrimmed = counters.some(row => row.trimmed);
+  const path = `${sequencePath(name)}/periods/${segment(period)}`;
+  const report = await get(path, { limit: maxCounters }, signal);
+  const { counters, totals, trimmed, closedAt, position, auditOffset } = report;
+  const closing = closedAt ? `closed at ${formatTime(closedAt)}` : 'open';
   const query = { period, exceptions: true, position };
   return {
     counters: counters.filter(row => row.lastNumber),
-    exceptions: isTrimmed ? null : await getList(registerPath(name), 'entries', query, maxRows, signal),
+    totals,
+    exceptions: trimmed ? null : await getList(registerPath(name), 'entries', query, maxRows, signal),
     records: await loadRecords(name, auditOffset, signal),
-    closedAt: counters[0]?.closedAt,
+    state: trimmed ? 'trimmed' : closing,
     loadedAt: Date.now(),
   };
+}
+
+function numbers(counters, totals, isTrimmed, command) {
+  if (counters.length === 0) {
+    return empty(isTrimmed ? 'The period was trimmed, so its counters no longer exist.' : 'There are no numbers.');
+  }
+  if (counters.length === totals.counterCount) {
+    return counterTable(counters);
+  }
+  return [
+    table([totals], () => 'totals', [['Series in total', row => formatCount(row.counterCount)], ...countColumns]),
+    empty(`Only the first ${counters.length} series follow. To list all, run:`, `${command} --all`),
+    counterTable(counters),
+  ];
 }
 
 const counterTable = counters =>

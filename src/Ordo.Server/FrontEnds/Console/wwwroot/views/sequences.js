@@ -143,6 +143,7 @@ const registerFacts = register => ({
   'Year start': register.yearStart !== '01-01' && register.yearStart,
   Dates: register.chronological && 'never go backward',
   'Maximum length': register.maxLength,
+  'Trimmed through': register.trimmedThrough,
   'Earlier periods not shown': register.omittedPeriodCount > 0 && register.omittedPeriodCount,
 });
 
