@@ -34,8 +34,8 @@
       href: embedding.md
     - name: Testing your application
       href: ../../src/Ordo.Testing/README.md
-    - name: Migrating a counter
-      href: migration/README.md
+    - name: Migrating counters
+      href: migration.md
 - name: Operate a cluster
   items:
     - name: Operations

@@ -18,10 +18,7 @@ public sealed partial class DocumentedCommandsTests
             "README.md docs/tutorials/command-line.md docs/guides/document-numbers.md",
             "docs/reference/cli.md",
             "docs/reference/http-api.md",
-            .. Directory
-                .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
-                .Select(page => Path.GetRelativePath(Repository.Root, page))
-                .Where(page => ReadShellBlocks(page).Any()),
+            "docs/guides/migration.md",
         ];
 
     [Theory]

@@ -23,8 +23,8 @@ public sealed class ShellCompletionTests
     [InlineData("ordo ne", "next")]
     [InlineData(
         "ordo seq ",
-        "advance check close create delete expire-keys export-voids get list ls register reopen report resume rm set "
-            + "show trim update void"
+        "advance check close create delete expire-keys export-voids get import list ls register reopen report resume "
+            + "rm set show trim update void"
     )]
     [InlineData("ordo next invoices --cou", "--count")]
     [InlineData("ordo next --pre", "--preview")]

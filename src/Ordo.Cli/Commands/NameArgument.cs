@@ -21,7 +21,7 @@ internal static class NameArgument
     public static Argument<string> ForConsumer(string description) => Create("consumer", "consumer", description);
 
     /// <summary>Returns an error message, or null if the name is valid.</summary>
-    private static string? Validate(string? name, string kind) =>
+    public static string? Validate(string? name, string kind) =>
         name is "." or ".." // In a URL, "." and ".." mean the current and the parent path.
             ? $"Invalid {kind} name '{name}'. This name cannot be used in a URL"
             : ResourceNameRules.Validate(name, kind);

@@ -21,13 +21,16 @@ internal static class NumberFileInput
     /// <exception cref="CommandException">The file cannot be read. The message names it.</exception>
     public static IEnumerable<NumberRow> Read(string path, Func<Stream, IEnumerable<NumberRow>> read)
     {
-        using var input = path == StandardInput ? Console.OpenStandardInput() : Try(path, () => File.OpenRead(path));
+        using var input = Open(path);
         using var rows = read(input).WithProgress().GetEnumerator();
         while (Try(path, rows.MoveNext))
         {
             yield return rows.Current;
         }
     }
+
+    public static Stream Open(string path) =>
+        path == StandardInput ? Console.OpenStandardInput() : Try(path, () => File.OpenRead(path));
 
     /// <summary>Runs a step that can find the file unreadable, and names the file in its error.</summary>
     public static T Try<T>(string path, Func<T> action)

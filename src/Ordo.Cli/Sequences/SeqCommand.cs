@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Import;
 using Ordo.Cli.Registers;
 using Ordo.Cli.Resume;
 using Ordo.Client;
@@ -22,6 +23,7 @@ internal static class SeqCommand
             CreateGetCommand(),
             CreateUpdateCommand(),
             CreateAdvanceCommand(),
+            SeqImportCommand.Create(),
             SeqExportVoidsCommand.Create(),
             SeqResumeCommand.Create(),
             ExpireKeysCommand.Create(

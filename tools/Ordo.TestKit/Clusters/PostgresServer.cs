@@ -40,6 +40,9 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>The Unix socket on which the server listens.</summary>
     public EndPoint SocketEndPoint => new UnixDomainSocketEndPoint(_folder[$".s.PGSQL.{_port}"]);
 
+    /// <summary>The arguments that connect <c>psql</c> to the server.</summary>
+    public IReadOnlyList<string> PsqlArguments => ["-h", _host, "-p", $"{_port}", "-U", UserName, "-d", "postgres"];
+
     /// <summary>
     /// Starts a server that listens on a Unix socket and never flushes. PostgreSQL is a <see cref="Prerequisite"/>.
     /// </summary>
@@ -78,7 +81,7 @@ public sealed class PostgresServer : IAsyncDisposable
         var result = await TestChildProcess.RunAsync(
             _folder.Path,
             Path.Combine(BinDirectory!, "psql"),
-            ["-h", _host, "-p", $"{_port}", "-U", UserName, "-Atqc", statement, "postgres"]
+            [.. PsqlArguments, "-Atqc", statement]
         );
         return string.Join('\n', result.ExitCode == 0 ? result.OutputLines : result.ErrorLines);
     }

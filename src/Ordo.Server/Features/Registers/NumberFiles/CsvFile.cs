@@ -11,6 +11,7 @@ internal sealed record CsvHead(char Separator, int SeparatorCount, List<CsvLine>
 internal sealed partial class CsvFile : IDisposable
 {
     public const string EncodingAdvice = "Save the file as CSV in UTF-8.";
+    public const string Separators = ",;\t|";
 
     private const int MaxRecordBytes = 64 * 1024;
     private const int MaxHeadRows = 10_000;
@@ -23,9 +24,24 @@ internal sealed partial class CsvFile : IDisposable
     {
         // The last record of the head must be complete. The parser can accept up to twice the maximum size.
         _text = new ReplayingReader(new StreamReader(stream), headLength: MaxHeadBytes + (2 * MaxRecordBytes));
-        if (OtherFormat().Match(_text.Head) is { Success: true } match)
+        try
+        {
+            RejectOtherFormat(_text.Head);
+        }
+        catch (NumberFileException)
         {
             _text.Dispose();
+            throw;
+        }
+    }
+
+    public bool EndsWithLineBreak => _text.LastCharacter is '\n' or '\r';
+
+    /// <exception cref="NumberFileException">The start of a file shows that it is not CSV.</exception>
+    public static void RejectOtherFormat(string head)
+    {
+        if (OtherFormat().Match(head) is { Success: true } match)
+        {
             var kind = match switch
             {
                 _ when match.Groups["markup"].Success => "XML or HTML",
@@ -37,7 +53,20 @@ internal sealed partial class CsvFile : IDisposable
         }
     }
 
-    public bool EndsWithLineBreak => _text.LastCharacter is '\n' or '\r';
+    /// <summary>Parses one line of an input that cannot be read ahead. Returns null if the line is blank.</summary>
+    public static CsvLine? ParseLine(string line, long number, char separator)
+    {
+        using var text = new StringReader(line);
+        using var csv = CreateParser(text, separator);
+        try
+        {
+            return ReadRecord(csv) is { } row ? row with { Line = number } : null;
+        }
+        catch (NumberFileException)
+        {
+            throw NumberFileException.AtLine(number, "has a quote that is not closed. Put each row on one line.");
+        }
+    }
 
     public CsvHead ReadHead(char separator)
     {

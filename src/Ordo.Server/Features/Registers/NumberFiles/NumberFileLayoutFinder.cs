@@ -6,12 +6,10 @@ namespace Ordo.Server.Features;
 /// </remarks>
 internal sealed class NumberFileLayoutFinder(NumberFileOptions options)
 {
-    private const string Separators = ",;\t|";
-
     /// <summary>Returns the rows for the separator that reveals a header, or else the most numbers.</summary>
     public CsvHead ChooseSeparator(CsvFile file) =>
-        Separators
-            .Select(file.ReadHead)
+        CsvFile
+            .Separators.Select(file.ReadHead)
             .MaxBy(head => (FindTitledHeader(head.Rows)?.Count ?? 0, head.Rows.Count(IsData), head.SeparatorCount))!;
 
     /// <exception cref="NumberFileException">No column fits.</exception>
