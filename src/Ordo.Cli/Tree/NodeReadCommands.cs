@@ -108,9 +108,9 @@ internal static class NodeReadCommands
     private static async Task PrintDescendantsAsync(ParseResult parsed, OrdoClient client, string parent)
     {
         var lister = new SubtreeLister(client, CancellationToken.None);
-        var (children, position) = await lister.ListChildrenAsync(parent);
+        var firstPage = await lister.ReadPageAsync(parent);
         var deniedPaths = new List<string>();
-        await PrintListAsync(parsed, lister.ListPathsAsync(children, deniedPaths), position);
+        await PrintListAsync(parsed, lister.ListPathsAsync(firstPage, deniedPaths), firstPage.Position);
         if (deniedPaths.Count > 0)
         {
             throw new RequestFailedException(

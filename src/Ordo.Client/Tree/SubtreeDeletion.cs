@@ -13,10 +13,21 @@ internal sealed class SubtreeDeletion(OrdoClient client, LockFence? fence, Cance
 
     public async Task DeleteDescendantsAsync(string path)
     {
-        var listed = await new SubtreeLister(client, cancellationToken).ListChildrenAsync(path).ConfigureAwait(false);
+        var lister = new SubtreeLister(client, cancellationToken);
+        var after = "";
+        do
+        {
+            var page = await lister.ReadPageAsync(path, after).ConfigureAwait(false);
+            await DeleteInBatchesAsync(page.Children).ConfigureAwait(false);
+            after = page.NextAfter;
+        } while (after.Length > 0);
+    }
+
+    private async Task DeleteInBatchesAsync(IReadOnlyList<ListedChild> children)
+    {
         List<ListedChild> batch = [];
         var deletionCount = 0;
-        foreach (var child in listed.Children)
+        foreach (var child in children)
         {
             // A child without a listed subtree joins a batch too, because most nodes are leaves.
             var size = Math.Max(child.SubtreePaths.Count, 1);
@@ -48,10 +59,15 @@ internal sealed class SubtreeDeletion(OrdoClient client, LockFence? fence, Cance
             return;
         }
 
-        if (batch is [var child])
+        // Without any subtree, halving would rarely help. A member of an earlier version sends none.
+        if (batch.Count == 1 || batch.TrueForAll(child => child.SubtreePaths.Count == 0))
         {
-            var node = new NodeHandle(client, child.Path, fence);
-            await node.DeleteRecursiveAsync(cancellationToken).ConfigureAwait(false);
+            foreach (var child in batch)
+            {
+                var node = new NodeHandle(client, child.Path, fence);
+                await node.DeleteRecursiveAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             return;
         }
 

@@ -8,6 +8,10 @@ namespace Ordo.Client;
 /// </param>
 internal sealed record ListedChild(string Path, IReadOnlyList<string> SubtreePaths);
 
+/// <summary>Some children of a node.</summary>
+/// <param name="NextAfter">The name after which the next page starts, or empty if this page is the last.</param>
+internal sealed record ListedPage(string Path, IReadOnlyList<ListedChild> Children, long Position, string NextAfter);
+
 /// <summary>Lists the paths in a subtree of any size, with few requests.</summary>
 /// <remarks>
 /// A member sends the subtrees of the children along with their names. It omits those that are large or partly hidden,
@@ -24,66 +28,70 @@ internal sealed class SubtreeLister(Func<ListChildrenRequest, Task<ListChildrenR
             )
         ) { }
 
-    /// <summary>Returns all children of a node, and the position of the first page.</summary>
-    public async Task<(List<ListedChild> Children, long Position)> ListChildrenAsync(string path)
+    public async Task<ListedPage> ReadPageAsync(string path, string after = "")
     {
-        var prefix = $"{path.TrimEnd('/')}/";
-        List<ListedChild> children = [];
-        long? position = null;
-        var after = "";
-        do
+        var request = new ListChildrenRequest
         {
-            var request = new ListChildrenRequest
-            {
-                Path = path,
-                After = after,
-                IncludeSubtrees = true,
-            };
-            var page = await readPage(request).ConfigureAwait(false);
-            var subtrees = page.SubtreePaths.ToLookup(item => item[prefix.Length..].Split('/', 2)[0]);
-            children.AddRange(page.Children.Select(name => new ListedChild(prefix + name, [.. subtrees[name]])));
-            position ??= (long)page.Position;
-            after = page.NextAfter;
-        } while (after.Length > 0);
-
-        return (children, position.Value);
+            Path = path,
+            After = after,
+            IncludeSubtrees = true,
+        };
+        var page = await readPage(request).ConfigureAwait(false);
+        var prefix = $"{path.TrimEnd('/')}/";
+        var subtrees = page.SubtreePaths.ToLookup(item => item[prefix.Length..].Split('/', 2)[0]);
+        var children = page.Children.Select(name => new ListedChild(prefix + name, [.. subtrees[name]]));
+        return new ListedPage(path, [.. children], (long)page.Position, page.NextAfter);
     }
 
-    /// <summary>Returns the paths of the children and of all their descendants, depth first.</summary>
+    /// <summary>Returns the paths of a node's descendants, depth first. It holds one page for each level.</summary>
     /// <param name="deniedPaths">Receives the nodes whose children the user may not list.</param>
     /// <returns>Groups of paths. No request is needed between the paths of one group.</returns>
-    public async IAsyncEnumerable<List<string>> ListPathsAsync(List<ListedChild> children, List<string> deniedPaths)
+    public async IAsyncEnumerable<List<string>> ListPathsAsync(ListedPage firstPage, List<string> deniedPaths)
     {
-        var pending = new Stack<ListedChild>(Enumerable.Reverse(children));
-        List<string> paths = [];
-        while (pending.TryPop(out var child))
+        var page = firstPage;
+        while (page is not null)
         {
-            if (child.SubtreePaths.Count > 0)
+            List<string> paths = [];
+            foreach (var child in page.Children)
             {
-                paths.AddRange(child.SubtreePaths);
-                continue;
+                if (child.SubtreePaths.Count > 0)
+                {
+                    paths.AddRange(child.SubtreePaths);
+                }
+                else if (await TryReadPageAsync(child.Path, "", deniedPaths).ConfigureAwait(false) is { } below)
+                {
+                    yield return [.. paths, child.Path];
+                    paths = [];
+                    await foreach (var group in ListPathsAsync(below, deniedPaths).ConfigureAwait(false))
+                    {
+                        yield return group;
+                    }
+                }
             }
 
             yield return paths;
-            paths = [];
-            try
-            {
-                var listed = await ListChildrenAsync(child.Path).ConfigureAwait(false);
-                listed.Children.Reverse();
-                listed.Children.ForEach(pending.Push);
-            }
-            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeNotFound)
-            {
-                continue; // The node was deleted after its parent was listed.
-            }
-            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeAccessDenied)
-            {
-                deniedPaths.Add(child.Path);
-            }
-
-            paths.Add(child.Path);
+            page =
+                page.NextAfter.Length > 0
+                    ? await TryReadPageAsync(page.Path, page.NextAfter, deniedPaths).ConfigureAwait(false)
+                    : null;
         }
+    }
 
-        yield return paths;
+    /// <summary>Returns null if the node has been deleted, and an empty page if access is denied.</summary>
+    private async Task<ListedPage?> TryReadPageAsync(string path, string after, List<string> deniedPaths)
+    {
+        try
+        {
+            return await ReadPageAsync(path, after).ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeNotFound)
+        {
+            return null;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeAccessDenied)
+        {
+            deniedPaths.Add(path);
+            return new ListedPage(path, Children: [], Position: 0, NextAfter: "");
+        }
     }
 }

@@ -119,8 +119,8 @@ public sealed class SubtreeContractTests(ClientContractFixture clients) : IClass
             );
         });
         List<string> deniedPaths = [];
-        var (children, _) = await lister.ListChildrenAsync(_root);
-        var groups = await lister.ListPathsAsync(children, deniedPaths).ToListAsync(Cancellation);
+        var firstPage = await lister.ReadPageAsync(_root);
+        var groups = await lister.ListPathsAsync(firstPage, deniedPaths).ToListAsync(Cancellation);
         return ([.. groups.SelectMany(group => group)], deniedPaths, readCount);
     }
 }
