@@ -25,9 +25,20 @@ public sealed class EscapingWriter(TextWriter output) : TextWriter(output.Format
 
     public override void Flush() => output.Flush();
 
+    // The base class would start a task on the thread pool for each line.
+    public override Task WriteAsync(string? value) => RunInline(Write, value);
+
+    public override Task WriteLineAsync(string? value) => RunInline(WriteLine, value);
+
     protected override void Dispose(bool disposing)
     {
         output.Flush();
         base.Dispose(disposing);
+    }
+
+    private static Task RunInline(Action<string?> write, string? value)
+    {
+        write(value);
+        return Task.CompletedTask;
     }
 }
