@@ -81,7 +81,7 @@ internal enum BurstKind
     Messages,
 }
 
-/// <summary>Concurrent calls that all succeeded, and the number of POST requests that were sent for them.</summary>
+/// <summary>Concurrent calls, and the number of POST requests that were sent for them, or 0 if a call failed.</summary>
 internal sealed record Burst(string Client, BurstKind Kind, int CallCount, int RequestCount) : Observation
 {
     /// <summary>A count of 0 would mean that the driver does not see the requests, which proves nothing.</summary>

@@ -71,7 +71,8 @@ internal sealed class BenchCluster(Inputs inputs, bool isSecured) : ResourceOwne
         return embedded ?? CreateClient();
     }
 
-    /// <summary>Runs the CLI, and returns its output. Each space ends an argument, so two enclose an empty one.</summary>
+    /// <summary>Runs the CLI, and returns its output.</summary>
+    /// <remarks>Each space ends an argument, so two spaces enclose an empty one.</remarks>
     public async Task<IReadOnlyList<string>> RunCliAsync(string arguments, string? outputFile = null)
     {
         string[] redirection = outputFile is null ? [] : ["/bin/sh", "-c", "exec \"$@\" > \"$0\"", outputFile];

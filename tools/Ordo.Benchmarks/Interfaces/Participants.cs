@@ -43,7 +43,9 @@ internal sealed class Participants(Inputs inputs, bool isSecured) : ResourceOwne
             _ => null,
         };
 
-    /// <param name="otherClients">The folder <c>clients</c> for the names that end with <see cref="OtherSuffix"/>.</param>
+    /// <param name="otherClients">
+    /// The folder <c>clients</c> for the names that end with <see cref="OtherSuffix"/>.
+    /// </param>
     public async Task<List<Participant>> StartAsync(
         IEnumerable<string> names,
         string? otherClients,

@@ -95,15 +95,15 @@ internal sealed class MergingWorkload(WorkloadClient client, ClientDriver driver
         allStarted.SetResult();
 
         var attempts = await recording;
+
+        // A failed call may not have been sent, so only a burst without failures can show that calls were merged.
         var requestCount = (await response).RequestCount;
-        if (attempts.All(attempt => attempt.Outcome == Outcome.Ok))
+        var hasSucceeded = attempts.All(attempt => attempt.Outcome == Outcome.Ok);
+        var burst = new Burst(client.Name, kind, writes.Count, hasSucceeded ? requestCount : 0);
+        client.History.Add(burst);
+        if (burst.WasMerged)
         {
-            var burst = new Burst(client.Name, kind, writes.Count, requestCount);
-            client.History.Add(burst);
-            if (burst.WasMerged)
-            {
-                _mergedKinds.Add(kind);
-            }
+            _mergedKinds.Add(kind);
         }
 
         return writes.Zip(attempts).ToLookup(pair => pair.Second.Outcome, pair => pair.First);

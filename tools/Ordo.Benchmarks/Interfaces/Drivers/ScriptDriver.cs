@@ -4,7 +4,9 @@ using Ordo.TestKit;
 namespace Ordo.Benchmarks.Interfaces.Drivers;
 
 /// <summary>A process that uses the Python or the TypeScript client. It times the slices itself.</summary>
-/// <remarks>It reads its settings and then each slice as one line of JSON, and answers each slice with one line.</remarks>
+/// <remarks>
+/// It reads its settings and then each slice as one line of JSON, and answers each slice with one line.
+/// </remarks>
 internal sealed class ScriptDriver(TestChildProcess process) : IDriver
 {
     public const string PythonPath = "/usr/bin/python3";
