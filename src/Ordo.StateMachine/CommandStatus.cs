@@ -80,7 +80,10 @@ public enum CommandStatus
     /// <summary>The user does not have the binding.</summary>
     BindingNotFound = 30,
 
-    /// <summary>The sequence does not exist.</summary>
+    /// <summary>
+    /// The sequence does not exist. From feature level 2, the payload is <see cref="DeletedSequence"/> for a deleted
+    /// one.
+    /// </summary>
     SequenceNotFound = 32,
 
     /// <summary>The sequence cannot issue that many IDs without exceeding <see cref="long.MaxValue"/>.</summary>
@@ -124,6 +127,9 @@ public enum CommandStatus
     /// <see cref="ResumeSequenceCommand"/> has named it.
     /// </summary>
     DeletedSequenceMustBeNamed = 43,
+
+    /// <summary>The sequence does not have the <see cref="DeleteSequenceCommand.ExpectedLastUseMs"/>.</summary>
+    SequenceUsedMeanwhile = 44,
 
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,

@@ -154,9 +154,9 @@ public sealed class BadInputTests(SharedMember shared)
             cluster.GetMemberClient(1).ApiAddress
         );
         Assert.Contains("last ID: 120", output);
-        Assert.Equal(
-            ["name     last  step  state", "tickets  120   10    active"],
-            await cluster.RunOrdoAndGetOutputAsync("seq", "ls")
+        Assert.Matches(
+            "^name     last  step  state   last used\ntickets  120   10    active  [-0-9]+T..:00Z$",
+            string.Join('\n', await cluster.RunOrdoAndGetOutputAsync("seq", "ls"))
         );
         Assert.Equal(
             ["tickets keeps new idempotency keys for 36h"],

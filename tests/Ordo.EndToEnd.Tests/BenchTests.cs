@@ -74,7 +74,7 @@ public sealed class BenchTests
         Assert.StartsWith("callers", output[0], StringComparison.Ordinal);
         Assert.StartsWith("6 ", output[1], StringComparison.Ordinal);
         Assert.StartsWith("No ID was lost or duplicated: ", output[^1], StringComparison.Ordinal);
-        Assert.Equal(["name  last  step  state"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step  state  last used"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
 
         (
             await cluster.RunOrdoAsync([
@@ -137,7 +137,7 @@ public sealed class BenchTests
             line => Assert.Contains("writes to an existing cluster", line, StringComparison.Ordinal),
             line => Assert.Contains("was interrupted", line, StringComparison.Ordinal)
         );
-        Assert.Equal(["name  last  step  state"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step  state  last used"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
 
     [Fact]

@@ -45,6 +45,8 @@ class SequenceInfo:
     """Whether the sequence issues no numbers until it is resumed after a restore."""
     already_existed: bool | None
     """Whether create_sequence has found the sequence instead of creating it. It is None after get_sequence."""
+    last_used_at: datetime.datetime | None = field(default=None, compare=False)
+    """The start of the hour of the last use, or None while a member runs version 1.0.0-rc.1. Equality ignores it."""
 
 
 @dataclass(frozen=True)
@@ -131,6 +133,7 @@ def to_sequence_info(sequence: Json) -> SequenceInfo:
         last_number=sequence.get("lastNumber"),
         suspended=sequence["suspended"],
         already_existed=sequence.get("alreadyExisted"),
+        last_used_at=datetime.datetime.fromisoformat(sequence["lastUsedAt"]) if "lastUsedAt" in sequence else None,
     )
 
 

@@ -15,6 +15,7 @@ interface SequenceJson {
   lastNumber?: string;
   register?: { period?: NumberPeriod; yearStart: string; chronological: boolean; maxLength?: number };
   suspended: boolean;
+  lastUsedAt?: string;
   alreadyExisted?: boolean;
 }
 
@@ -83,6 +84,7 @@ function toSequenceInfo(json: SequenceJson): SequenceInfo {
     chronological: json.register?.chronological,
     maxLength: json.register?.maxLength,
     suspended: json.suspended,
+    lastUsedAt: json.lastUsedAt === undefined ? undefined : new Date(json.lastUsedAt),
     alreadyExisted: json.alreadyExisted,
   };
 }

@@ -150,6 +150,8 @@ export interface SequenceInfo {
   readonly maxLength?: number;
   /** Whether the sequence issues no numbers until it is resumed after a restore. */
   readonly suspended: boolean;
+  /** The start of the hour of the last use. It is undefined while a member runs version 1.0.0-rc.1. */
+  readonly lastUsedAt?: Date;
   /** Whether `createSequence` found the sequence instead of creating it. Only that method sets it. */
   readonly alreadyExisted?: boolean;
 }

@@ -16,6 +16,8 @@ namespace Ordo.Cli.Commands;
 )]
 internal static partial class ProtoMapper
 {
+    [MapperIgnoreTarget(nameof(Proto.Sequence.Deleted))]
+    [MapperIgnoreTarget(nameof(Proto.Sequence.NextId))]
     public static partial Proto.Sequence ToProto(this SequenceInfo source);
 
     public static partial Proto.AdvanceSequenceResponse ToProto(this AdvanceResult source);

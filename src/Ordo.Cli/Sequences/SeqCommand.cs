@@ -18,7 +18,7 @@ internal static class SeqCommand
     public static CliCommand Create() =>
         new("seq", "Manages sequences and their registers.", "ordo seq list", "ordo seq get invoices")
         {
-            CreateListCommand(),
+            SeqListCommand.Create(),
             SeqCreateCommand.Create(),
             CreateGetCommand(),
             CreateUpdateCommand(),
@@ -32,7 +32,7 @@ internal static class SeqCommand
                 "ordo seq expire-keys tickets",
                 (client, name) => client.GetSequence(name).ExpireKeysAsync()
             ),
-            CreateDeleteCommand(),
+            SeqDeleteCommand.Create(),
             SeqRegisterCommand.Create(),
             SeqReportCommand.Create(),
             RegisterCommands.CreateVoidCommand(),
@@ -41,45 +41,6 @@ internal static class SeqCommand
             RegisterCommands.CreateTrimCommand(),
             SeqCheckCommand.Create(),
         };
-
-    private static CliCommand CreateListCommand()
-    {
-        var prefix = CommonOptions.Prefix();
-        var readLevel = CommonOptions.ReadLevel();
-        var command = new CliCommand(
-            "list",
-            "Lists the sequences that you may read.",
-            "ordo seq list",
-            "ordo seq list --json"
-        )
-        {
-            prefix,
-            readLevel,
-        };
-        command.SetAction(async parsed =>
-        {
-            using var client = await parsed.ConnectAsync();
-            var sequences = await client
-                .ListSequencesAsync(parsed.GetValue(prefix), parsed.GetValue(readLevel) ?? default)
-                .ToListAsync();
-            var table = new TextTable("name", "last", "step", "state");
-            foreach (var sequence in sequences)
-            {
-                table.AddRow(
-                    sequence.Name,
-                    sequence.LastNumber ?? $"{sequence.LastId}",
-                    $"{sequence.Step}",
-                    sequence.Suspended ? "suspended" : "active"
-                );
-            }
-
-            parsed.PrintResult(
-                table,
-                new Proto.ListSequencesResponse { Sequences = { sequences.Select(ProtoMapper.ToProto) } }
-            );
-        });
-        return command;
-    }
 
     private static CliCommand CreateGetCommand()
     {
@@ -97,9 +58,18 @@ internal static class SeqCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
-            var info = await sequence.GetAsync(parsed.GetValue(readLevel) ?? default)
-                ?? throw ClientErrors.SequenceNotFound(sequence.Name);
+
+            // GetAsync would return null for a deleted sequence, and lose the error that says how to continue it.
+            var reply = await client.ReadInvoker.InvokeReadAsync(
+                static (member, request, call) => member.Sequences.GetSequenceAsync(request, call),
+                new Proto.GetSequenceRequest
+                {
+                    Name = parsed.GetRequiredValue(name),
+                    ReadLevel = parsed.GetValue(readLevel).GetValueOrDefault().ToProto(),
+                },
+                CancellationToken.None
+            );
+            var info = reply.ToModel();
             parsed.PrintResult(string.Join(Environment.NewLine, SequencePrinter.Describe(info)), info.ToProto());
         });
         return command;
@@ -232,50 +202,6 @@ internal static class SeqCommand
             );
             Confirmation.ConfirmPlan();
         }
-    }
-
-    private static CliCommand CreateDeleteCommand()
-    {
-        var name = CreateNameArgument();
-        var yes = CommonOptions.Yes();
-        var purge = new Option<bool>("--purge")
-        {
-            Description =
-                "Also forget the name, even if the sequence was deleted earlier. It can then start over and "
-                + "repeat its numbers. This also deletes the entries of a register whose periods are closed.",
-        };
-        var command = new CliCommand(
-            "delete",
-            "Deletes a sequence and its idempotency keys. The cluster remembers the name, so that no number repeats.",
-            "ordo seq delete invoices",
-            "ordo seq delete test-run --purge --yes"
-        )
-        {
-            name,
-            purge,
-            yes,
-        };
-        command.SetAction(async parsed =>
-        {
-            var target = parsed.GetRequiredValue(name);
-            var purges = parsed.GetValue(purge);
-            if (!parsed.GetValue(yes))
-            {
-                var data = purges ? "every record of its used numbers" : "its idempotency keys";
-                Confirmation.ConfirmDeletion($"the sequence '{target}' and {data}", "name", target);
-            }
-
-            using var client = await parsed.ConnectAsync();
-            var sequence = client.GetSequence(target);
-            var existed = purges ? await sequence.PurgeAsync() : await sequence.DeleteAsync();
-            if (!existed)
-            {
-                throw ClientErrors.SequenceNotFound(target);
-            }
-
-            parsed.PrintResult(purges ? $"purged {target}" : $"deleted {target}");
-        });
-        return command;
     }
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("The sequence.");

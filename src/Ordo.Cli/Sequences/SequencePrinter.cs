@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
@@ -9,6 +10,9 @@ namespace Ordo.Cli.Sequences;
 /// <summary>Describes sequences as text.</summary>
 internal static class SequencePrinter
 {
+    public const string HourFormat = "yyyy-MM-dd'T'HH:mm'Z'";
+    public const string UnknownTime = "unknown";
+
     private const int MaxListedCounters = 20;
 
     public static void WarnIfSuspended(SequenceInfo? sequence)
@@ -24,6 +28,15 @@ internal static class SequencePrinter
     public static string DescribeCreation(SequenceInfo sequence) =>
         sequence.AlreadyExisted == true ? $"exists {sequence.Name}" : $"created {sequence.Name}";
 
+    public static bool HasIssued(SequenceInfo sequence) =>
+        sequence.Format is null ? sequence.LastId >= sequence.Start : sequence.LastNumber is not null;
+
+    public static bool IsExhausted(SequenceInfo sequence) =>
+        sequence.Format is null && sequence.LastId > long.MaxValue - sequence.Step;
+
+    public static string FormatLastUse(SequenceInfo sequence) =>
+        sequence.LastUsedAt?.UtcDateTime.ToString(HourFormat, CultureInfo.InvariantCulture) ?? UnknownTime;
+
     public static IEnumerable<string> Describe(SequenceInfo sequence)
     {
         yield return $"name: {sequence.Name}";
@@ -32,9 +45,20 @@ internal static class SequencePrinter
             yield return "state: suspended after a restore, until you run 'ordo seq resume'";
         }
 
-        yield return $"last ID: {sequence.LastId}";
+        if (IsExhausted(sequence))
+        {
+            yield return "state: exhausted, because no further ID is possible";
+        }
+
+        yield return (HasIssued(sequence), sequence.Format) switch
+        {
+            (true, _) => $"last ID: {sequence.LastId}",
+            (false, null) => $"last ID: none, begins with {sequence.Start}",
+            _ => "last ID: none",
+        };
         yield return $"step: {sequence.Step}";
         yield return $"key retention: {SettingText.FormatDuration(sequence.KeyRetention)}";
+        yield return $"last used: {FormatLastUse(sequence)}";
         if (sequence.Register is not { } register)
         {
             yield break;

@@ -39,6 +39,12 @@ public sealed record SequenceInfo
     /// <summary>The formatted form of <see cref="LastId"/>, or null if no formatted number has been issued.</summary>
     public string? LastNumber { get; init; }
 
+    /// <summary>
+    /// The start of the hour of the last use, or null while a member runs version 1.0.0-rc.1. A use is a successful
+    /// request for numbers, also a replayed one, or a creation, void, advance, resume or restore.
+    /// </summary>
+    public DateTimeOffset? LastUsedAt { get; init; }
+
     /// <summary>After <c>CreateAsync</c>, whether it already existed. Otherwise, null.</summary>
     public bool? AlreadyExisted { get; init; }
 

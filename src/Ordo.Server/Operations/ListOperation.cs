@@ -26,7 +26,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
     private const int MaxRowsPerRead = 500;
 
     /// <summary>Lazily enumerates the rows whose names sort after a text, in ordinal order.</summary>
-    public required Func<IStateView, string, IEnumerable<TRow>> EnumerateAfter { get; init; }
+    public required Func<TRequest, IStateView, string, IEnumerable<TRow>> EnumerateAfter { get; init; }
 
     public required Func<TRow, string> GetName { get; init; }
 
@@ -34,7 +34,10 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
     public required Func<TRow, IStateView, OperationCall, TItem> ToItem { get; init; }
 
     /// <summary>Applies the filters that do not concern the name.</summary>
-    public Func<TRequest, TItem, bool> Matches { get; init; } = static (_, _) => true;
+    public Func<TRequest, TItem, IStateView, bool> Matches { get; init; } = static (_, _, _) => true;
+
+    /// <summary>Runs before the first read of a valid request, and can reject it.</summary>
+    public Func<TRequest, OperationCall, ValueTask<OperationError?>>? Prepare { get; init; }
 
     public required Func<Page<TItem>, TReply> ToReply { get; init; }
 
@@ -45,6 +48,11 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
         if ((await CheckRequestAsync(request, call, Permission, target: "") ?? ValidateNames(request)) is { } rejection)
         {
             return rejection;
+        }
+
+        if (Prepare is not null && await Prepare(request, call) is { } error)
+        {
+            return error;
         }
 
         var size = Page.GetSize(GetField<uint>(request, "limit"));
@@ -96,7 +104,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
         var prefix = GetField<string>(request, "prefix")!;
         var search = GetField<string>(request, "contains")!;
         var rows = GetReadablePrefixes(call.Caller, state)
-            .SelectMany(permitted => EnumerateWithin(permitted, prefix, after, state));
+            .SelectMany(permitted => EnumerateWithin(request, permitted, prefix, after, state));
         var items = new List<TItem>();
         var lastName = "";
         foreach (var (index, row) in rows.Index())
@@ -117,7 +125,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
                     || state.AccessControl.IsAllowed(call.Caller.Principal, Permission.Read, lastName)
                 );
             var item = isSelected ? ToItem(row, state, call) : null;
-            if (item is not null && Matches(request, item))
+            if (item is not null && Matches(request, item, state))
             {
                 items.Add(item);
             }
@@ -143,6 +151,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
     }
 
     private IEnumerable<TRow> EnumerateWithin(
+        TRequest request,
         string permittedPrefix,
         string requestedPrefix,
         string after,
@@ -163,7 +172,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
             after = $"{prefix[..^1]}{(char)(prefix[^1] - 1)}~";
         }
 
-        return EnumerateAfter(state, after)
+        return EnumerateAfter(request, state, after)
             .TakeWhile(item => GetName(item).StartsWith(prefix, StringComparison.Ordinal));
     }
 }

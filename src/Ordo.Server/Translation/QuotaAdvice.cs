@@ -6,6 +6,8 @@ namespace Ordo.Server.Runtime;
 /// <summary>Says what fills a budget or a maximum count, and how to free it, for warnings and errors.</summary>
 internal static class QuotaAdvice
 {
+    private const string UserRemedy = "An admin can also run 'ordo user update USER --quota-percent N'.";
+
     /// <summary>Returns the message of a rejection.</summary>
     public static string FormatRejection(ExceededQuota exceeded)
     {
@@ -32,37 +34,58 @@ internal static class QuotaAdvice
                 $"{limit} has no space for more {Describe(resource)}, which stop at {Budget.EarlyLimitPercent}% of it.",
             _ => $"{limit} has no space for more {Describe(resource)}.",
         };
-        return $"{cause} {GetAdvice(largest.Value, scope)}";
+        return $"{cause} {GetAdvice(largest.Value, scope, kind)}";
     }
 
     /// <summary>Names the kind of data that takes the most of a budget, and the remedies.</summary>
-    public static string GetAdvice(QuotaResource largest, QuotaScope scope)
+    public static string GetAdvice(QuotaResource largest, QuotaScope scope, BudgetKind budget)
     {
-        var advice = $"The largest kind of data is {Describe(largest)}. {GetRemedy(largest, scope)}";
-        return scope == QuotaScope.Cluster ? $"{advice} An operator can also raise the budget." : advice;
+        var (data, remedy) = (largest, budget) switch
+        {
+            (QuotaResource.Sequences, _) => (
+                "sequences, including the names of deleted ones",
+                $"{GetRemedy(largest)} Free deleted names with 'ordo seq list --deleted | ordo seq delete - --purge', "
+                    + "after which their numbers can repeat."
+            ),
+            (QuotaResource.Registers, BudgetKind.Memory) => (
+                "the counters, series and keys of document numbers",
+                $"{GetRemedy(largest)} Only deleting a sequence frees its formats and the names of its series."
+            ),
+            _ => (Describe(largest), GetRemedy(largest)),
+        };
+        var raise = scope == QuotaScope.User ? UserRemedy : "An operator can also raise the budget.";
+        return $"The largest kind of data is {data}. {remedy} {raise}";
     }
 
-    /// <summary>Says how to free one kind of data, and how to raise a user's limit.</summary>
+    /// <summary>Says how to get below a maximum count, and how to raise a user's limit.</summary>
     public static string GetRemedy(QuotaResource resource, QuotaScope scope) =>
-        scope == QuotaScope.User
-            ? $"{GetRemedy(resource)} An admin can also run 'ordo user update USER --quota-percent N'."
-            : GetRemedy(resource);
+        scope == QuotaScope.User ? $"{GetRemedy(resource)} {UserRemedy}" : GetRemedy(resource);
 
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => "Delete unused sequences with 'ordo seq delete NAME'.",
-            QuotaResource.Keys => "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME'.",
-            QuotaResource.Registers => "Delete old periods with 'ordo seq trim NAME --through PERIOD'.",
+            QuotaResource.Sequences => "Delete unused sequences with 'ordo seq list --unused-for 90d | ordo seq "
+                + "delete -', after which requests for them fail.",
+            QuotaResource.Keys => "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME', "
+                + "after which a retry takes effect again.",
+            QuotaResource.Registers => "Export and close old periods, and then permanently delete their entries with "
+                + "'ordo seq trim NAME --through PERIOD'.",
             QuotaResource.Sessions => "Reuse clients instead of creating new ones.",
             QuotaResource.Responses => "Confirm the received responses, in HTTP with the Ordo-Lowest-Pending header.",
-            QuotaResource.Topics => "Delete unused topics with 'ordo topic delete NAME'.",
-            QuotaResource.Consumers => "Delete unused consumers with 'ordo consumer delete TOPIC NAME'.",
-            QuotaResource.Messages => "Delete old messages, even unread ones, with 'ordo topic trim NAME --before N'.",
-            QuotaResource.Leases => "End unused leases with 'ordo lease revoke ID'.",
-            QuotaResource.Locks => "Release some of the locks that 'ordo lock list' shows.",
-            QuotaResource.Tree => "Delete unused nodes with 'ordo node delete PATH'.",
-            QuotaResource.Audit => "Run 'ordo audit' to find the application that makes so many changes.",
+            QuotaResource.Topics => "Find unused topics with 'ordo topic list', and delete them and their messages "
+                + "with 'ordo topic delete NAME'.",
+            QuotaResource.Consumers => "Find unused consumers with 'ordo consumer list TOPIC', and delete them and "
+                + "their offsets with 'ordo consumer delete TOPIC NAME'.",
+            QuotaResource.Messages => "Find large topics with 'ordo topic list', and delete old messages, even unread "
+                + "ones, with 'ordo topic trim NAME --before N'.",
+            QuotaResource.Leases => "Find unused leases with 'ordo lease list', and end them with 'ordo lease revoke "
+                + "ID', which frees their locks and deletes their ephemeral nodes.",
+            QuotaResource.Locks => "Release some of the locks that 'ordo lock list' shows, or take them from their "
+                + "holder with 'ordo lease revoke ID'.",
+            QuotaResource.Tree => "Find unused nodes with 'ordo node list PATH', and delete them and their data with "
+                + "'ordo node delete PATH'.",
+            QuotaResource.Audit => "Only their retention deletes them, so run 'ordo audit' to find and stop the "
+                + "application that makes so many changes.",
             _ => throw new UnreachableException(),
         };
 

@@ -68,7 +68,7 @@ public sealed class ServerLayerTests
         string[] allowed = ["AccessUser", "Permission", "RegisterCsvFormat"];
 
         // A route refers to these only as type arguments of the list operation that it binds.
-        string[] listItems = ["LockDescription", "SequenceState", "TopicDescription"];
+        string[] listItems = ["LockDescription", "TopicDescription"];
         Assert.Empty(
             used.Where(type => IsInNamespace(type, "Ordo.StateMachine"))
                 .Select(type => type.Name)

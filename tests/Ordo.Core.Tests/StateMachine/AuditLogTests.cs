@@ -364,7 +364,7 @@ public sealed class AuditLogTests
         Require(new ClosePeriodsCommand("r", "2026"), "sequence.close");
         Require(new TrimRegisterCommand("r", "2026"), "sequence.trim");
         Require(new DeleteSequenceCommand("r"), "sequence.delete");
-        Require(new DeleteSequenceCommand("r", Purge: true), "sequence.purge");
+        Require(new DeleteSequenceCommand("r", Purge: true, ExpectedLastUseMs: 0), "sequence.purge");
         Require(new NextIdsCommand("a", IdempotencyKey: "k"));
         Require(new SetKeyRetentionCommand("a", 5000), "sequence.update");
         Require(new ExpireSequenceKeysCommand("a"), "sequence.expire-keys");

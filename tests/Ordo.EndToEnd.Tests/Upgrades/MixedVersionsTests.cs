@@ -112,6 +112,7 @@ public sealed class MixedVersionsTests
             await UseRegisterAsync(client.GetSequence($"{prefix}.receipts.{member.MemberId}"), isRaised);
             await UseKeysAsync(client, $"{prefix}.keys.{member.MemberId}", isRaised);
             await ResumeDeletedAsync(client, $"{prefix}.deleted.{member.MemberId}", isRaised);
+            await ReadLastUseAsync(client.GetSequence($"{prefix}.uses.{member.MemberId}"), isRaised);
             await VoidInsideRangeAsync(client.GetSequence($"{prefix}.ranges.{member.MemberId}"));
             await TrimAsync(client.GetSequence($"{prefix}.trimmed.{member.MemberId}"), isRaised);
             await ReplayFromOffsetAsync(client.GetTopic($"{prefix}.orders.{member.MemberId}"));
@@ -163,6 +164,17 @@ public sealed class MixedVersionsTests
 
         // A member of the previous version rejects the preview, so that the plan has nothing to apply.
         Assert.True(error is null || (!isRaised && error is OrdoRejectedException), $"{error}");
+    }
+
+    private static async Task ReadLastUseAsync(ISequence sequence, bool isRaised)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await sequence.NextAsync(token);
+        Assert.Equal(isRaised, (await sequence.GetAsync(cancellationToken: token))!.LastUsedAt is not null);
+        Assert.True(await sequence.DeleteAsync(token));
+
+        // From feature level 2, this rejection says that the sequence was deleted.
+        Assert.False(await sequence.DeleteAsync(token));
     }
 
     private static async Task VoidInsideRangeAsync(ISequence invoices)

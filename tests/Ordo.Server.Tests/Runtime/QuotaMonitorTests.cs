@@ -62,6 +62,16 @@ public sealed class QuotaMonitorTests : IDisposable
         );
 
     [Fact]
+    public void Advice_mentions_deleted_names_for_a_budget_but_not_for_the_count_of_sequences()
+    {
+        var count = new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster);
+        var budget = count with { LargestResource = QuotaResource.Sequences };
+
+        Assert.Matches("--unused-for.*--deleted.*--purge.*can repeat", QuotaAdvice.FormatRejection(budget));
+        Assert.DoesNotContain("--purge", QuotaAdvice.FormatRejection(count), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Every_rejection_has_a_short_message()
     {
         var kinds = Enum.GetValues<QuotaResource>();
@@ -72,7 +82,7 @@ public sealed class QuotaMonitorTests : IDisposable
             select new ExceededQuota(kind, scope, largest);
 
         Assert.All(rejections, rejection =>
-            Assert.InRange(QuotaAdvice.FormatRejection(rejection).Split(". ").Length, 2, 5)
+            Assert.InRange(QuotaAdvice.FormatRejection(rejection).Split(". ").Length, 2, 6)
         );
     }
 

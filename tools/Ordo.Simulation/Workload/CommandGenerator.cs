@@ -65,6 +65,7 @@ internal sealed partial class CommandGenerator
             (2, _ => GenerateDocumentGroup()),
             (2, _ => GenerateCreateSequence()),
             (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName(), Purge: _random.NextBool(0.5))),
+            (1, GenerateConditionalDeletion),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new CreateSessionCommand()),
@@ -262,6 +263,13 @@ internal sealed partial class CommandGenerator
         return _random.NextBool(0.4)
             ? new(PickTopicName(), maxMessages)
             : new(PickTopicName(), maxMessages, maxBytes, maxAgeMs, PickTopicKeyRetention());
+    }
+
+    private DeleteSequenceCommand GenerateConditionalDeletion(IStateView state)
+    {
+        var name = PickTemporarySequenceName();
+        var lastUseMs = _random.NextBool(0.5) ? state.Sequences.FindLastUseMs(name) : null;
+        return new DeleteSequenceCommand(name, Purge: _random.NextBool(0.5), lastUseMs ?? 0);
     }
 
     private CreateSequenceCommand GenerateCreateSequence() =>

@@ -55,7 +55,7 @@ internal static class LockOperations
     public static readonly ListOperation<ListLocksRequest, LockDescription, LockStatus, ListLocksResponse> List = new()
     {
         Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
-        EnumerateAfter = (state, after) => state.Locks.EnumerateAfter(after),
+        EnumerateAfter = (_, state, after) => state.Locks.EnumerateAfter(after),
         GetName = row => row.Name,
         ToItem = (row, state, call) => ToStatus(row, maxHolders: 1, maxWaiters: 0, state, call),
         ToReply = page => new() { Locks = { page.Items }, NextAfter = page.NextAfter },

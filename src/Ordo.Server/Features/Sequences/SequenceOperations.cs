@@ -31,16 +31,17 @@ internal static class SequenceOperations
         Read = (request, state, _) => Find(request.Name, state),
     };
 
-    public static readonly ListOperation<ListSequencesRequest, SequenceState, Sequence, ListSequencesResponse> List =
-        new()
-        {
-            Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
-            EnumerateAfter = (state, after) => state.Sequences.EnumerateAfter(after),
-            GetName = row => row.Name,
-            ToItem = (row, state, _) => SequenceMapper.AddSummary(SequenceMapper.ToSequence(row), state),
-            Matches = (request, sequence) => !request.HasFormatted || request.Formatted == sequence.HasFormat,
-            ToReply = page => new() { Sequences = { page.Items }, NextAfter = page.NextAfter },
-        };
+    public static readonly ListOperation<ListSequencesRequest, string, Sequence, ListSequencesResponse> List = new()
+    {
+        Validate = request =>
+            Page.ValidateLimit(request.HasLimit, request.Limit) ?? SequenceSelection.Validate(request),
+        Prepare = SequenceSelection.PrepareAsync,
+        EnumerateAfter = SequenceSelection.EnumerateNames,
+        GetName = name => name,
+        ToItem = (name, state, _) => SequenceMapper.ToListItem(name, state),
+        Matches = SequenceSelection.Matches,
+        ToReply = page => new() { Sequences = { page.Items }, NextAfter = page.NextAfter },
+    };
 
     public static readonly CommandOperation<UpdateSequenceRequest, Sequence> Update = new()
     {
@@ -131,7 +132,7 @@ internal static class SequenceOperations
     private static OperationResult<Sequence> Find(string name, IStateView state) =>
         state.Sequences.TryGet(name, out var sequence)
             ? SequenceMapper.AddDetails(SequenceMapper.ToSequence(sequence), state)
-            : SequenceErrors.SequenceNotFound(name);
+            : SequenceErrors.SequenceNotFound(name, state);
 
     private static OperationResult<Sequence> CompleteUpdate(Sequence reply, IStateView state)
     {
@@ -151,10 +152,16 @@ internal static class SequenceOperations
     /// </summary>
     private static OperationError? CheckAdvance(string name, bool isAfterNumber, IStateView state)
     {
-        var hasFormat = state.Registers.Summarize(name) is not null;
-        if (hasFormat == isAfterNumber || !state.Sequences.TryGet(name, out _))
+        if (!state.Sequences.TryGet(name, out var sequence))
         {
             return null;
+        }
+
+        var hasFormat = state.Registers.Summarize(name) is not null;
+        if (hasFormat == isAfterNumber)
+        {
+            // The reply names the next ID, which an exhausted sequence does not have.
+            return !hasFormat && sequence.IsExhausted ? SequenceErrors.Exhausted(sequence) : null;
         }
 
         var message = hasFormat
@@ -189,7 +196,7 @@ internal static class SequenceOperations
 
         return state.Sequences.TryGet(name, out _)
             ? SequenceErrors.KeyNotFound(name, key)
-            : SequenceErrors.SequenceNotFound(name);
+            : SequenceErrors.SequenceNotFound(name, state);
     }
 
     private static ResumeSequenceCommand ToResumeCommand(string name, UsedNumbers? used, OmittedSequence? omitted) =>

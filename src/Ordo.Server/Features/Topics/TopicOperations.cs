@@ -28,7 +28,7 @@ internal static class TopicOperations
     public static readonly ListOperation<ListTopicsRequest, TopicDescription, Topic, ListTopicsResponse> List = new()
     {
         Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
-        EnumerateAfter = (state, after) => state.Topics.EnumerateAfter(after),
+        EnumerateAfter = (_, state, after) => state.Topics.EnumerateAfter(after),
         GetName = row => row.Name,
         ToItem = (row, _, _) => ToTopic(row),
         ToReply = page => new() { Topics = { page.Items }, NextAfter = page.NextAfter },

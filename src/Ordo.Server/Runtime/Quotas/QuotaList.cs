@@ -60,7 +60,7 @@ internal sealed class QuotaList(OrdoState state, Func<BudgetKind, IEnumerable<Me
             Warning =
                 $"{subject} is {quota.UsedPercent:F0}% used ({usedBytes / MiB:N1} of {maxBytes / MiB:N1} MiB). "
                 + $"{early} stop at {Budget.EarlyLimitPercent}%, and {late} at {Budget.LimitPercent}%. "
-                + QuotaAdvice.GetAdvice(largest, GetScope(user)),
+                + QuotaAdvice.GetAdvice(largest, GetScope(user), kind),
             Details = user is null ? [.. DescribeCauses(budget, largest)] : [],
         };
     }

@@ -7,10 +7,17 @@ namespace Ordo.Server.Features;
 /// <summary>The part of <see cref="CommandErrors"/> for sequences.</summary>
 internal static class SequenceErrors
 {
+    private const string ResumeAdvice =
+        "Use another name. To continue it instead, first give its highest ID in use to 'ordo seq resume --used FILE'.";
+
     /// <summary>Returns null if the status belongs to another feature.</summary>
     public static OperationError? Find(in CommandResult result, Command? command, string name) =>
         result.Status switch
         {
+            CommandStatus.SequenceNotFound when result.Payload is DeletedSequence deleted => NotFoundAfterDeletion(
+                name,
+                command is DeleteSequenceCommand ? DescribePurge(name) : DescribeContinuation(name, deleted.NextId)
+            ),
             CommandStatus.SequenceNotFound when RaisesCounter(command) => new(
                 OrdoErrorCode.SequenceNotFound,
                 $"There is no sequence '{name}'. Check the name, or first create the sequence with 'ordo seq create'."
@@ -21,11 +28,18 @@ internal static class SequenceErrors
                     + "name, or create the sequence with 'ordo seq create'."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
-            CommandStatus.SequenceDeleted => SequenceDeleted(name, result.GetPayload<DeletedSequence>().NextId),
+            CommandStatus.SequenceDeleted => new(
+                OrdoErrorCode.SequenceDeleted,
+                $"The sequence '{name}' was deleted. "
+                    + DescribeContinuation(name, result.GetPayload<DeletedSequence>().NextId)
+            ),
             CommandStatus.DeletedSequenceMustBeNamed => new(
                 OrdoErrorCode.SequenceDeleted,
-                $"The sequence '{name}' was deleted, and a restore may have lost its last IDs. Use another name. To "
-                    + "continue it instead, first give its highest ID in use to 'ordo seq resume --used FILE'."
+                $"The sequence '{name}' was deleted, and a restore may have lost its last IDs. {ResumeAdvice}"
+            ),
+            CommandStatus.SequenceUsedMeanwhile => new(
+                OrdoErrorCode.Rejected,
+                $"The sequence '{name}' was not deleted, because it has been used or created since it was listed."
             ),
             CommandStatus.KeysArePermanent => new(
                 OrdoErrorCode.Rejected,
@@ -76,6 +90,22 @@ internal static class SequenceErrors
     public static OperationError SequenceNotFound(string name) =>
         new(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}'.");
 
+    /// <summary>Returns the error for a sequence that does not exist, which says whether it was deleted.</summary>
+    public static OperationError SequenceNotFound(string name, IStateView state) =>
+        state.Sequences.FindDeleted(name) switch
+        {
+            null => SequenceNotFound(name),
+            { MustBeNamed: true } => NotFoundAfterDeletion(name, ResumeAdvice),
+            { NextId: var nextId } => NotFoundAfterDeletion(name, DescribeContinuation(name, nextId)),
+        };
+
+    public static OperationError Exhausted(in SequenceState sequence) =>
+        new(
+            OrdoErrorCode.Exhausted,
+            $"The sequence '{sequence.Name}' is exhausted, because {sequence.LastId} was its last possible ID. Use "
+                + "another sequence."
+        );
+
     public static OperationError KeyNotFound(string name, string key) =>
         new(
             OrdoErrorCode.NotFound,
@@ -95,7 +125,8 @@ internal static class SequenceErrors
         command switch
         {
             NextIdsCommand next =>
-                $"The sequence '{name}' cannot issue {FormatIdCount(next.Count)} without exceeding {long.MaxValue}.",
+                $"The sequence '{name}' cannot issue {FormatIdCount(next.Count)} without exceeding {long.MaxValue}. "
+                    + (next.Count == 1 ? "Use another sequence." : "Request fewer IDs, or use another sequence."),
             ResumeSequenceCommand { Evidence: ResumeEvidence.Omitted(var skip) } =>
                 $"Skipping {skip:N0} IDs of '{name}' would exceed {long.MaxValue}. Skip fewer, or add its highest ID "
                     + "to the numbers in use.",
@@ -105,13 +136,16 @@ internal static class SequenceErrors
                 + "largest possible ID.",
         };
 
-    private static OperationError SequenceDeleted(string name, long? nextId)
-    {
-        var continuation = nextId is null
-            ? "Use another name."
+    private static OperationError NotFoundAfterDeletion(string name, string advice) =>
+        new(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}', because it was deleted. {advice}");
+
+    private static string DescribeContinuation(string name, long? nextId) =>
+        nextId is null
+            ? $"Use another name. {DescribePurge(name)}"
             : $"To continue it, create it with the start {nextId} and its original step.";
-        return new(OrdoErrorCode.SequenceDeleted, $"The sequence '{name}' was deleted. {continuation}");
-    }
+
+    private static string DescribePurge(string name) =>
+        $"{ShellCommand.Mention($"ordo seq delete {name} --purge")} frees the name, but its numbers can then repeat.";
 
     private static OperationError Suspended(SuspendedSequence suspended, string name)
     {

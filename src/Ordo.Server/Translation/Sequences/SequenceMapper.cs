@@ -44,6 +44,30 @@ internal static class SequenceMapper
             KeyRetention = ProtobufTime.ToDuration(sequence.IdempotencyKeyRetentionMs),
         };
 
+    /// <summary>Describes an existing or a deleted sequence.</summary>
+    public static Sequence ToListItem(string name, IStateView state)
+    {
+        if (state.Sequences.TryGet(name, out var sequence))
+        {
+            return AddSummary(ToSequence(sequence), state);
+        }
+
+        var deleted = state.Sequences.FindDeleted(name).GetValueOrDefault();
+        var item = new Sequence
+        {
+            Name = name,
+            Deleted = true,
+            MustBeNamed = deleted.MustBeNamed,
+        };
+        if (deleted.NextId is { } nextId)
+        {
+            item.NextId = nextId;
+            item.LastId = nextId - 1;
+        }
+
+        return item;
+    }
+
     public static Sequence ToCreated(string name, SequenceSettings settings) =>
         new Sequence
         {
@@ -121,13 +145,14 @@ internal static class SequenceMapper
         return AddSummary(sequence, state);
     }
 
-    /// <summary>Adds the suspension, and the format and last number if the sequence has a register.</summary>
+    /// <summary>Adds the suspension and the last use, and the format and last number of a register.</summary>
     public static Sequence AddSummary(Sequence sequence, IStateView state)
     {
         if (state.Sequences.TryGet(sequence.Name, out var current))
         {
             sequence.Suspended = current.IsSuspended;
             sequence.MustBeNamed = current.Suspension == Suspension.MustBeNamed;
+            sequence.LastUsedAt = ProtobufTime.ToTimestampUnlessZero(state.Sequences.FindLastUseMs(sequence.Name) ?? 0);
         }
 
         if (state.Registers.Summarize(sequence.Name) is var (format, lastNumber))

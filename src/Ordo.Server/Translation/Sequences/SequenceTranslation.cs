@@ -36,7 +36,11 @@ internal static class SequenceTranslation
 
     public static readonly CommandTranslation<DeleteSequenceRequest, Empty> Delete = new()
     {
-        ToCommand = request => new DeleteSequenceCommand(request.Name, request.Purge),
+        ToCommand = request => new DeleteSequenceCommand(
+            request.Name,
+            request.Purge,
+            request.MustBeDeleted ? 0 : request.ExpectedLastUsedAt?.ToUnixMs()
+        ),
     };
 
     public static string? ValidateCreation(CreateSequenceRequest request)

@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -15,6 +16,12 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     /// backward, so never use it for expiry.
     /// </summary>
     public long WallClockMs { get; init; }
+
+    /// <summary>The later of the two clocks, for a time that must never be too early.</summary>
+    /// <remarks>
+    /// The cluster time is that of the backup during a restore, and it stays behind after it has paused in an outage.
+    /// </remarks>
+    public long LatestTimeMs => Math.Max(ClusterTimeMs, WallClockMs);
 
     /// <summary>How the sender was authenticated. Permissions come from <see cref="User"/>.</summary>
     public Principal Sender { get; init; }

@@ -38,6 +38,12 @@ internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel,
 
     public int ClusterFeatureLevel => _featureLevel.Row.Level;
 
+    /// <summary>
+    /// When the cluster rose to <see cref="FeatureLevel.Second"/>, in Unix milliseconds. Null if it is still below that
+    /// level, or was created at it.
+    /// </summary>
+    public long? SecondLevelAtMs => _featureLevel.Row.SecondLevelAtMs;
+
     public ReadOnlyMemory<byte> ClusterConfiguration => _clusterConfiguration.Row?.Bytes ?? default;
 
     public override void Register(ModuleRegistry registry)
@@ -79,7 +85,7 @@ internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel,
                 Progress = ApplyProgressRow.Read(ref fields);
                 return true;
             case CoreRecordKind.FeatureLevel:
-                return TryLoadFeatureLevel(fields.ReadByte());
+                return TryLoadFeatureLevel(ref fields);
             case CoreRecordKind.LastAppliedCommand:
                 var origin = LastAppliedCommandRow.Read(ref fields);
                 return !fields.HasFailed && Origins.TryLoadSnapshotRecord(origin);
@@ -94,7 +100,9 @@ internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel,
     private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand command, CommandContext context)
     {
         var isHigher = command.TargetLevel > ClusterFeatureLevel;
-        SetFeatureLevel(Math.Max(command.TargetLevel, ClusterFeatureLevel));
+        var level = (byte)Math.Max(command.TargetLevel, ClusterFeatureLevel);
+        var reachesSecond = ClusterFeatureLevel < FeatureLevel.Second && level >= FeatureLevel.Second;
+        _featureLevel.Update(new FeatureLevelRow(level, reachesSecond ? context.LatestTimeMs : SecondLevelAtMs));
         return CommandResult.Ok(hasChanged: isHigher);
     }
 
@@ -109,8 +117,9 @@ internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel,
         return CommandResult.Ok();
     }
 
-    private bool TryLoadFeatureLevel(byte level)
+    private bool TryLoadFeatureLevel(ref ByteReader fields)
     {
+        var level = fields.ReadByte();
         if (level > maxFeatureLevel)
         {
             throw new SnapshotFormatException(
@@ -119,9 +128,8 @@ internal sealed class CoreModule(RecordTracker tracker, int initialFeatureLevel,
             );
         }
 
-        SetFeatureLevel(level);
-        return level >= FeatureLevel.Initial;
+        long? secondLevelAtMs = fields.RemainingBytes > 0 ? fields.ReadVarInt64() : null;
+        _featureLevel.Update(new FeatureLevelRow(level, secondLevelAtMs));
+        return level >= FeatureLevel.Initial && secondLevelAtMs is null or (>= 0 and <= CommandCodec.MaxUnixTimeMs);
     }
-
-    private void SetFeatureLevel(int level) => _featureLevel.Update(new FeatureLevelRow((byte)level));
 }

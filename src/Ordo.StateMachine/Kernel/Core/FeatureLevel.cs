@@ -19,7 +19,8 @@ public static class FeatureLevel
     public const int Second = 2;
 }
 
-internal readonly record struct FeatureLevelRow(byte Level) : IStateRecord
+/// <param name="SecondLevelAtMs">See <see cref="CoreModule.SecondLevelAtMs"/>.</param>
+internal readonly record struct FeatureLevelRow(byte Level, long? SecondLevelAtMs = null) : IStateRecord
 {
     public Charge Charge => Charge.None;
 
@@ -27,5 +28,9 @@ internal readonly record struct FeatureLevelRow(byte Level) : IStateRecord
     {
         writer.WriteByte((byte)CoreRecordKind.FeatureLevel);
         writer.WriteByte(Level);
+        if (SecondLevelAtMs is { } timeMs)
+        {
+            writer.WriteVarInt64(timeMs);
+        }
     }
 }

@@ -97,7 +97,8 @@ internal sealed partial class RegisterTable
         var issue = (IssueNumbersCommand)request.ToCommand(register.Row.RegisterName, command.Fields);
         if (IsRetry(register, stored, issue, context.ClusterTimeMs))
         {
-            return CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
+            var replay = CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
+            return _sequences.RecordUseIfOk(issue.RegisterName, replay, context);
         }
 
         if (!services.HasFeatureLevel(FeatureLevel.Second))

@@ -36,7 +36,9 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             IssueNumbersCommand.Definition,
             new NumberRequests<IssueNumbersFields>(this).Execute
         );
-        registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
+        registry.AddCommand(CreateRegisterCommand.Definition, (command, context) =>
+            _sequences.RecordUseIfOk(command.RegisterName, CreateRegister(command, context), context)
+        );
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
@@ -75,9 +77,12 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     )
         where TCommand : RegisterCommand =>
         (command, context) =>
-            _sequences.Find(command.RegisterName)?.NumberRegister is { } register
-                ? execute(register, command, context)
-                : CommandResult.FromStatus(GetMissingStatus(command.RegisterName));
+            _sequences.Find(command.RegisterName) switch
+            {
+                { NumberRegister: { } register } => execute(register, command, context),
+                null => _sequences.RejectAsNotFound(command.RegisterName),
+                _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
+            };
 
     /// <remarks>The document date selects the period. Each request gets an entry of its own.</remarks>
     public CommandResult Issue(in EncodedCommand command, ReadOnlySpan<IssueNumbersFields> run, CommandContext context)
@@ -131,6 +136,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         }
 
         register.AddEntries(period, _newEntries.AsSpan(0, run.Length), context.OwnerUserId, _scratch);
+        _sequences.RecordUse(sequence, context);
         context.Emit(new IdsIssued(sequence.Row.Name, count));
         var template = register.GetNumberTemplate(date, series);
         return CreateSuccessResult(period.LastIssuedId + 1, count, keyRetentionEndsAtMs, template);
@@ -327,6 +333,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             StatedDate = FindStatedDate(register, number, command),
         };
         register.AddVoid(number, entry, context.OwnerUserId, _scratch);
+        _sequences.RecordUse(_sequences.Find(command.RegisterName)!, context);
         return CommandResult.Ok(
             new VoidedNumber(number.Id, context.WallClockMs, GetTemplateOfVoid(register, number, entry.StatedDate))
         );

@@ -53,11 +53,26 @@ public interface ISequencesView
     IEnumerable<SequenceState> EnumerateAfter(string after);
 
     /// <summary>Returns the names of the sequences that are deleted but not purged, in ordinal order.</summary>
-    IEnumerable<string> EnumerateDeletedNames();
+    IEnumerable<string> EnumerateDeletedNames(string after = "");
+
+    /// <summary>Returns what is remembered of a deleted sequence, or null if there is no such name.</summary>
+    DeletedName? FindDeleted(string name);
+
+    /// <summary>Returns the start of the hour in which a sequence was last used, in Unix milliseconds.</summary>
+    /// <remarks>
+    /// A use is a successful request for numbers, also a replayed one, or a creation, void, advance, resume or restore.
+    /// </remarks>
+    /// <returns>Null if the sequence does not exist, or the cluster is at feature level 1.</returns>
+    long? FindLastUseMs(string name);
 
     /// <summary>Returns the highest ID that a deleted sequence may not issue again, or null if none is known.</summary>
     long? FindLastIdOfDeleted(string name);
 }
+
+/// <summary>What the cluster remembers of a deleted sequence.</summary>
+/// <param name="NextId">The ID after the last known one, or null if no single ID can continue the sequence.</param>
+/// <param name="MustBeNamed">Whether a restore may have lost later IDs, so that a resume must confirm that ID.</param>
+public readonly record struct DeletedName(long? NextId, bool MustBeNamed);
 
 /// <summary>Adds the sequences to <see cref="IStateView"/>.</summary>
 public static class SequencesViewExtensions

@@ -153,12 +153,24 @@ public sealed record ExpireSequenceKeysCommand(string Name) : Command
 
 /// <summary>Deletes a sequence and its idempotency keys, and leaves a tombstone so that no number repeats.</summary>
 /// <param name="Purge">Whether to leave no tombstone, and to remove that of an earlier deletion.</param>
-public sealed record DeleteSequenceCommand(string Name, bool Purge = false) : Command
+/// <param name="ExpectedLastUseMs">
+/// If set, an existing sequence is deleted only if this is its <see cref="ISequencesView.FindLastUseMs"/>. No sequence
+/// has the value 0, which therefore purges only a name that is already deleted.
+/// </param>
+public sealed record DeleteSequenceCommand(string Name, bool Purge = false, long? ExpectedLastUseMs = null) : Command
 {
     public override string TargetName => Name;
 
     internal static CommandDefinition<DeleteSequenceCommand> Definition { get; } =
         new(kind: 3, Permission.Admin, static (name, ref reader) => new(name, reader.ReadBool()));
+
+    internal static CommandDefinition<DeleteSequenceCommand> ConditionalDefinition { get; } =
+        new(kind: 11, Permission.Admin, static (name, ref reader) =>
+            new(name, reader.ReadBool(), reader.ReadVarInt64())
+        )
+        {
+            RequiredFeatureLevel = FeatureLevel.Second,
+        };
 
     public override string? Validate() => SequenceRules.ValidateName(Name);
 
@@ -166,9 +178,17 @@ public sealed record DeleteSequenceCommand(string Name, bool Purge = false) : Co
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => Purge ? [("purge", true)] : [];
 
-    internal override CommandDefinition GetDefinition() => Definition;
+    internal override CommandDefinition GetDefinition() =>
+        ExpectedLastUseMs is null ? Definition : ConditionalDefinition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteBool(Purge);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteBool(Purge);
+        if (ExpectedLastUseMs is { } timeMs)
+        {
+            writer.WriteVarInt64(timeMs);
+        }
+    }
 }
 
 /// <summary>The fields of a <see cref="NextIdsCommand"/>.</summary>

@@ -13,6 +13,8 @@ public readonly record struct SequenceState(
     long IdempotencyKeyRetentionMs
 ) : IStateRecord
 {
+    private const int MaxHour = (int)(CommandCodec.MaxUnixTimeMs / TimeSpan.MillisecondsPerHour);
+
     /// <summary>
     /// The ID of the user whose quota the sequence counts against, or 0 if the sequence has no owner.
     /// </summary>
@@ -23,13 +25,21 @@ public readonly record struct SequenceState(
     /// <summary>How many IDs were skipped when the suspension ended. Null before that, or if there was none.</summary>
     internal long? ResumeMargin { get; init; }
 
+    /// <summary>
+    /// The hour of the last use, counted from the Unix epoch. It is 0 until the first use at feature level 2. See
+    /// <see cref="ISequencesView.FindLastUseMs"/>.
+    /// </summary>
+    internal int LastUseHour { get; init; }
+
+    public bool IsExhausted => LastId > long.MaxValue - Step;
+
     public bool IsSuspended => Suspension != Suspension.None;
 
     public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
 
     /// <summary>The next ID, or <see cref="long.MaxValue"/> if the sequence is exhausted.</summary>
-    public long NextId => LastId > long.MaxValue - Step ? long.MaxValue : LastId + Step;
+    public long NextId => IsExhausted ? long.MaxValue : LastId + Step;
 
     /// <summary>Computes the state after issuing more IDs. Returns false if they would overflow.</summary>
     internal bool TryAdvance(int count, out SequenceState next)
@@ -72,6 +82,10 @@ public readonly record struct SequenceState(
         writer.WriteVarUInt64(OwnerUserId);
         writer.WriteByte((byte)Suspension);
         writer.WriteVarInt64(ResumeMargin ?? -1);
+        if (LastUseHour != 0)
+        {
+            writer.WriteVarUInt64((uint)LastUseHour);
+        }
     }
 
     internal static SequenceState Read(ref ByteReader reader)
@@ -88,6 +102,7 @@ public readonly record struct SequenceState(
             OwnerUserId = reader.ReadVarUInt64(),
             Suspension = (Suspension)reader.ReadByte(),
             ResumeMargin = reader.ReadVarInt64() is not -1 and var margin ? margin : null,
+            LastUseHour = reader.RemainingBytes > 0 ? reader.ReadBoundedVarInt32(MaxHour) : 0,
         };
         if (!ResourceNameRules.IsValid(name) || !row.IsValid)
         {

@@ -34,6 +34,7 @@ internal sealed partial class SequenceTable
         foreach (var sequence in _byName.Values)
         {
             SetSuspension(sequence, Suspend(sequence.Row.IsSuspended), margin: null);
+            RecordUse(sequence, context); // The backup lacks the later uses.
         }
 
         // A sequence that is deleted in the backup may have been created again later, and may have issued more IDs. The

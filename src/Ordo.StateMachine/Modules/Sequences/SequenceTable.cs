@@ -30,12 +30,19 @@ internal sealed partial class SequenceTable(ModuleServices services)
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, new NumberRequests<NextIdsFields>(this).Execute);
-        registry.AddCommand(CreateSequenceCommand.Definition, Declare);
+        registry.AddCommand(CreateSequenceCommand.Definition, (command, context) =>
+            RecordUseIfOk(command.Name, Declare(command, context), context)
+        );
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
+        registry.AddCommand(DeleteSequenceCommand.ConditionalDefinition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(ExpireSequenceKeysCommand.Definition, ExpireKeys);
-        registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
-        registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
+        registry.AddCommand(AdvanceSequenceCommand.Definition, (command, context) =>
+            RecordUseIfOk(command.Name, Advance(command, context), context)
+        );
+        registry.AddCommand(ResumeSequenceCommand.Definition, (command, context) =>
+            RecordUseIfOk(command.Name, Resume(command, context), context)
+        );
         registry.AddCommand(ResumeNewNamesCommand.Definition, (_, _) => ResumeNewNames());
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
         registry.AddResults(
@@ -72,12 +79,13 @@ internal sealed partial class SequenceTable(ModuleServices services)
             return null;
         }
 
-        return IsRetry(stored, request.Count, request.CreateIfMissing)
-            ? CreateStoredResult(sequence.Row.Step, stored) with
-            {
-                Replay = ReplaySource.IdempotencyKey,
-            }
-            : new ReusedIdempotencyKey(stored.ExpiresAtMs).ToResult();
+        if (!IsRetry(stored, request.Count, request.CreateIfMissing))
+        {
+            return new ReusedIdempotencyKey(stored.ExpiresAtMs).ToResult();
+        }
+
+        RecordUse(sequence, context);
+        return CreateStoredResult(sequence.Row.Step, stored) with { Replay = ReplaySource.IdempotencyKey };
     }
 
     public CommandResult Issue(in EncodedCommand command, ReadOnlySpan<NextIdsFields> run, CommandContext context)
@@ -111,6 +119,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
 
         var first = sequence.Row.LastId + advanced.Step;
         sequence.Update(advanced);
+        RecordUse(sequence, context);
         context.Emit(new IdsIssued(advanced.Name, count));
         var expiresAtMs = keyCount == 0 ? 0 : StoreKeys(advanced, run, first, context);
         return CreateSuccessResult(advanced.Step, first, count, expiresAtMs);
@@ -140,7 +149,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
         }
         else if (sequence is null && !(createIfMissing && IsAutoCreateEnabled))
         {
-            rejection = CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+            rejection = RejectAsNotFound(Encoding.ASCII.GetString(name));
         }
 
         return rejection.Status == CommandStatus.None;
@@ -149,6 +158,12 @@ internal sealed partial class SequenceTable(ModuleServices services)
     /// <summary>Returns the rejection for a sequence that does not exist, which says whether it was deleted.</summary>
     internal CommandResult DescribeMissing(string name) =>
         FindTombstone(name)?.ToRejection() ?? CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+
+    /// <summary>Works like <see cref="DescribeMissing"/>, for a command that could not repeat a number.</summary>
+    internal CommandResult RejectAsNotFound(string name) =>
+        services.HasFeatureLevel(FeatureLevel.Second) && FindTombstone(name) is { } tombstone
+            ? CommandResult.FromStatus(CommandStatus.SequenceNotFound, new DeletedSequence(tombstone.NextId))
+            : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
 
     /// <summary>Creates a sequence, or checks that the existing one has the requested settings.</summary>
     private CommandResult Declare(CreateSequenceCommand request, CommandContext context)
@@ -200,6 +215,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
             {
                 OwnerUserId = context.OwnerUserId,
                 Suspension = InitialSuspension,
+                LastUseHour = GetHourOfUse(context),
             }
         );
     }
@@ -215,7 +231,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
     {
         if (Find(request.Name) is not { } sequence)
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+            return RejectAsNotFound(request.Name);
         }
 
         var hasChanged = request.IdempotencyKeyRetentionMs != sequence.Row.IdempotencyKeyRetentionMs;
@@ -227,7 +243,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
     {
         if (Find(request.Name) is not { } sequence)
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+            return RejectAsNotFound(request.Name);
         }
 
         if (sequence.Numbering is not null)
@@ -243,7 +259,12 @@ internal sealed partial class SequenceTable(ModuleServices services)
         if (Find(request.Name) is not { } sequence)
         {
             var isPurged = request.Purge && TryRemoveTombstone(request.Name);
-            return isPurged ? CommandResult.Ok() : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+            return isPurged ? CommandResult.Ok() : RejectAsNotFound(request.Name);
+        }
+
+        if (request.ExpectedLastUseMs is { } expectedMs && expectedMs != FindLastUseMs(request.Name))
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceUsedMeanwhile);
         }
 
         var tombstone = TombstoneRow.For(sequence, services.HasFeatureLevel(FeatureLevel.Second));
@@ -312,7 +333,18 @@ internal sealed partial class SequenceTable(ModuleServices services)
     public IEnumerable<SequenceState> EnumerateAfter(string after) =>
         _byName.EnumerateAfter(after).Select(sequence => sequence.RowWithEffectiveLastId);
 
-    public IEnumerable<string> EnumerateDeletedNames() => _tombstones.Rows.Select(row => row.SequenceName);
+    public IEnumerable<string> EnumerateDeletedNames(string after = "")
+    {
+        var rows = _tombstones.Rows;
+        var index = rows.IndexOf(new TombstoneRow(after));
+        var first = index < 0 ? ~index : index + 1;
+        return Enumerable.Range(first, rows.Count - first).Select(position => rows[position].SequenceName);
+    }
+
+    public DeletedName? FindDeleted(string name) =>
+        FindTombstone(name) is { } tombstone
+            ? new DeletedName(tombstone.LowestNextId, MustBeNamed: tombstone.UnconfirmedNextId is not null)
+            : null;
 
     public long? FindLastIdOfDeleted(string name) =>
         FindTombstone(name)?.LowestNextId is > 0 and var nextId ? nextId - 1 : null;

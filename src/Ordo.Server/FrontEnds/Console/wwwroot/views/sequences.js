@@ -15,7 +15,7 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatDuration, parseDuration, plural, shell, toMilliseconds } from '../format.js';
+import { formatCount, formatDuration, formatTime, parseDuration, plural, shell, toMilliseconds } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
@@ -40,7 +40,18 @@ function lastIssued({ format, lastNumber, lastId, start }) {
 
 const suspendedBadge = () => badge('suspended', 'warning');
 
-const sequenceStatus = ({ suspended }) => (suspended ? suspendedBadge() : badge('active', 'good'));
+const maxId = 2n ** 63n - 1n;
+
+function sequenceStatus({ suspended, format, lastId, step }) {
+  if (suspended) {
+    return suspendedBadge();
+  }
+  const isExhausted = !format && BigInt(lastId) + BigInt(step) > maxId;
+  return isExhausted ? badge('exhausted', 'warning') : badge('active', 'good');
+}
+
+/** The cluster stores only the hour, so the seconds are left out. */
+const lastUsed = ({ lastUsedAt }) => formatTime(lastUsedAt)?.slice(0, -3) ?? html`<span class="muted">unknown</span>`;
 
 function periodStatus({ suspended }, { closedAt }) {
   if (closedAt) {
@@ -67,13 +78,28 @@ const openRegister = ({ name, format }) =>
 const columns = [
   ['Status', sequenceStatus],
   ['Last number', lastIssued],
+  ['Last used', lastUsed],
   ['Format', ({ format, step }) => (format ? html`<code>${format}</code>` : `plain IDs, step ${step}`)],
   ['Register', openRegister, 'compact'],
+];
+
+const deletedColumns = [
+  ['Status', () => badge('deleted')],
+  ['Can continue at', ({ nextId, mustBeNamed }) => (mustBeNamed ? 'unknown until a resume' : (nextId ?? 'no ID'))],
 ];
 
 const kindChoices = [
   ['', 'All sequences'],
   ['true', 'Only with a register'],
+];
+
+const useChoices = [
+  ['', 'Used at any time'],
+  ['1d', 'Unused for a day'],
+  ['30d', 'Unused for 30 days'],
+  ['90d', 'Unused for 90 days'],
+  ['365d', 'Unused for a year'],
+  ['deleted', 'Deleted names'],
 ];
 
 const noSequences = () => empty('There are no sequences yet. Create one, or request an ID:', 'ordo next tickets');
@@ -87,17 +113,28 @@ const noRegisters = () =>
 /** A purged sequence is in no list, but its page still shows its history. */
 const linkToHistory = name => html`<a href=${link(['sequences', name])}>Show the history of the name ${name}</a>`;
 
+function selectList({ formatted, use }) {
+  if (use === 'deleted') {
+    return { filter: { deleted: true }, columns: deletedColumns, whenEmpty: empty('No deleted names are remembered.') };
+  }
+  const kind = formatted === 'true' ? { formatted: true } : undefined;
+  if (use) {
+    const whenEmpty = empty('No sequence has been unused for that long.');
+    return { filter: { ...kind, unusedFor: use }, columns, whenEmpty, intervalMs: 5000 };
+  }
+  return kind
+    ? { filter: kind, columns, whenEmpty: noRegisters(), intervalMs: 5000 }
+    : { columns, whenEmpty: noSequences() };
+}
+
 export function Sequences({ query, permissions }) {
   const [prefix] = permissions.namePrefixes('admin');
   const create = prefix !== undefined && button('Create sequence', () => createSequence(prefix), { style: 'primary' });
-  const list =
-    query.formatted === 'true'
-      ? { filter: { formatted: true }, whenEmpty: noRegisters(), intervalMs: 5000 }
-      : { whenEmpty: noSequences() };
   return html`
     <${Page} title="Sequences" actions=${create}>
-      <${NameList} resource="sequences" columns=${columns} query=${query} ...${list}>
-        ${filter('Kind', 'formatted', kindChoices, query)}
+      <${NameList} resource="sequences" query=${query} ...${selectList(query)}>
+        ${query.use !== 'deleted' && filter('Kind', 'formatted', kindChoices, query)}
+        ${filter('Use', 'use', useChoices, query)}
       <//>
       ${query.search && linkToHistory(query.search)}
     <//>
@@ -129,6 +166,7 @@ const summary = sequence =>
   facts({
     Status: sequenceStatus(sequence),
     'Last number': lastIssued(sequence),
+    'Last used': lastUsed(sequence),
     ...(sequence.register && registerFacts(sequence.register)),
     [restarts(sequence) ? 'New periods start at' : 'Starts at']: sequence.start,
     Step: sequence.step,

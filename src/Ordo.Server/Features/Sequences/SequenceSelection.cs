@@ -1,0 +1,74 @@
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+using ReadLevel = Ordo.Protocol.V1.ReadLevel;
+
+namespace Ordo.Server.Features;
+
+/// <summary>Decides which sequences a list contains.</summary>
+internal static class SequenceSelection
+{
+    private const long MaxClusterTimeAgeMs = TimeSpan.MillisecondsPerMinute;
+
+    public static string? Validate(ListSequencesRequest request) =>
+        request switch
+        {
+            { Deleted: true } when request.HasFormatted || request.UnusedFor is not null =>
+                "A deleted name has no format and no last use. Omit formatted and unusedFor.",
+            { UnusedFor: { } duration } when duration.ToMs() <= 0 => "Invalid unusedFor. Use a positive duration.",
+            _ => null,
+        };
+
+    /// <summary>Makes sure that the state knows the last uses and the current time.</summary>
+    /// <remarks>
+    /// Ages are measured in cluster time, so that a member with a fast clock cannot make a sequence look unused. That
+    /// time advances only with commands, so an idle cluster needs a harmless one. If that fails, fewer sequences match.
+    /// </remarks>
+    public static async ValueTask<OperationError?> PrepareAsync(ListSequencesRequest request, OperationCall call)
+    {
+        if (request.UnusedFor is null)
+        {
+            return null;
+        }
+
+        var read = await call.ReadAsync<long>(Permission.None, name: "", request.ReadLevel, ReadClusterTime);
+        if (read.IsError)
+        {
+            return read.Error;
+        }
+
+        var isStale = call.Clock.GetUtcNow().ToUnixTimeMilliseconds() - read.Value > MaxClusterTimeAgeMs;
+        if (isStale && request.ReadLevel != ReadLevel.Local)
+        {
+            await call.Member.SubmitAsync(Principal.System, new SweepLocksCommand(), session: null, call.Timeout);
+        }
+
+        return null;
+    }
+
+    public static IEnumerable<string> EnumerateNames(ListSequencesRequest request, IStateView state, string after) =>
+        request.Deleted
+            ? state.Sequences.EnumerateDeletedNames(after)
+            : state.Sequences.EnumerateAfter(after).Select(row => row.Name);
+
+    public static bool Matches(ListSequencesRequest request, Sequence sequence, IStateView state)
+    {
+        if (request.HasFormatted && request.Formatted != sequence.HasFormat)
+        {
+            return false;
+        }
+
+        // The last use can have been at the very end of its hour.
+        var unusedSinceMs = state.Sequences.FindLastUseMs(sequence.Name) + TimeSpan.MillisecondsPerHour;
+        return request.UnusedFor is null || state.ClusterTimeMs - unusedSinceMs >= request.UnusedFor.ToMs();
+    }
+
+    private static OperationResult<long> ReadClusterTime(IStateView state) =>
+        state.ClusterFeatureLevel >= FeatureLevel.Second
+            ? state.ClusterTimeMs
+            : new OperationError(
+                OrdoErrorCode.Rejected,
+                $"The cluster has feature level {state.ClusterFeatureLevel}, so it does not record when sequences are "
+                    + "used. Upgrade all members and standbys."
+            );
+}
