@@ -64,8 +64,8 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
             .Select(group => group.MaxBy(counter => counter.HighestId)!);
 
     /// <summary>
-    /// The last period that the old cluster has trimmed, or null. Nobody knows the last numbers of the periods through
-    /// this one, so the resume closes them.
+    /// The last period that the old cluster has trimmed, or null. The last numbers of the periods through this one
+    /// are unknown, so the resume closes them.
     /// </summary>
     public string? PeriodToClose { get; set; }
 
