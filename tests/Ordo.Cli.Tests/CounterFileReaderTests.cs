@@ -44,6 +44,7 @@ public sealed class CounterFileReaderTests
     [InlineData("a,41\na,50\n", "Line 2 has other values for 'a' than line 1")]
     [InlineData("Year,2026\nname,last\na,41\n", "Line 2 is a header below other rows")]
     [InlineData("name,last,step\na,41,0\n", "Line 2 has '0' as the step of 'a'")]
+    [InlineData("total,1\na,41\nTotal,42\n", "Line 3 looks like a total")]
     [InlineData("name,last,max\n", "Line 1 has the titles 'last' and 'max'")]
     public void Ambiguous_file_is_reported(string file, string error)
     {

@@ -56,7 +56,14 @@ internal sealed class CounterFileReader(Action<string> onError)
             }
             else if (TryParse(line, number) is { } counter)
             {
-                yield return counter;
+                if (stream.CanSeek && IsTotal(counter))
+                {
+                    Report($"Line {number} looks like a total. Remove it, or move it up if it is a counter.");
+                }
+                else
+                {
+                    yield return counter;
+                }
             }
 
             if (!hasLineBreak && stream.CanSeek)
@@ -132,6 +139,15 @@ internal sealed class CounterFileReader(Action<string> onError)
     /// <summary>Whether a row is a ruled line or a footer, as the shell of a database prints them.</summary>
     private static bool IsDecoration(CsvLine row) =>
         row.OnlyCell is { } cell && (CellText.IsShellFooter(cell) || cell.All(character => character is '-' or '+'));
+
+    /// <summary>Whether the latest row is a spreadsheet's sum of the rows above it.</summary>
+    private bool IsTotal(OldCounter counter)
+    {
+        var others = _earlierRows.Values.Select(row => row.Counter).Where(other => other != counter);
+        return _earlierRows.Count > 1
+            && CellText.IsTotal(counter.Name)
+            && others.Sum(other => (decimal)other.LastId) == counter.LastId;
+    }
 
     private static Columns? FindColumns(CsvLine row)
     {
