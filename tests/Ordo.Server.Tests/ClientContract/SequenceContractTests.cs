@@ -46,14 +46,9 @@ public sealed class SequenceContractTests : IAsyncLifetime
             LastId = 90,
             KeyRetention = TimeSpan.FromHours(1),
         };
-        Assert.Equal(expected with { AlreadyExisted = false }, created);
-        Assert.Equal(
-            expected with
-            {
-                AlreadyExisted = true,
-            },
-            await tickets.CreateAsync(options, TestCancellationToken)
-        );
+        AssertSequence(expected with { AlreadyExisted = false }, created);
+        var confirmed = await tickets.CreateAsync(options, TestCancellationToken);
+        AssertSequence(expected with { AlreadyExisted = true }, confirmed);
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
             (
@@ -75,10 +70,10 @@ public sealed class SequenceContractTests : IAsyncLifetime
         );
         Assert.Equal(ids, (await tickets.GetIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken))!.Ids);
         Assert.Null(await tickets.GetIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
-        Assert.Equal(expected with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
+        AssertSequence(expected with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
 
         var changed = expected with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
-        Assert.Equal(
+        AssertSequence(
             changed,
             await tickets.UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(30) }, TestCancellationToken)
         );
@@ -193,6 +188,13 @@ public sealed class SequenceContractTests : IAsyncLifetime
         var own = activities.Where(activity => sequence.Name.Equals(activity.GetTagItem("ordo.sequence"))).ToList();
         Assert.Equal([ActivityStatusCode.Unset, ActivityStatusCode.Error], own.Select(activity => activity.Status));
         Assert.Equal([1L, null], own.Select(activity => activity.GetTagItem("ordo.first")));
+    }
+
+    /// <summary>The hour of the last use can change during a test, so only its presence is checked.</summary>
+    private static void AssertSequence(SequenceInfo expected, SequenceInfo? actual)
+    {
+        Assert.NotNull(actual?.LastUsedAt);
+        Assert.Equal(expected with { LastUsedAt = actual.LastUsedAt }, actual);
     }
 
     private static async Task<List<string>> ListSequenceNamesAsync(IOrdoClient client)

@@ -22,8 +22,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             """{"name":"fives","first":10,"last":20,"step":5}""",
             (await _api.PostAsync("/v1/sequences/fives/next?count=3")).BodyText
         );
-        Assert.Equal(
-            """{"name":"fives","start":10,"step":5,"lastId":20,"keyRetention":"604800s","suspended":false,"mustBeNamed":false}""",
+        Assert.Matches(
+            """^{"name":"fives","start":10,"step":5,"lastId":20,"keyRetention":"604800s","suspended":false,"mustBeNamed":false,"lastUsedAt":"[-0-9]+T..:00:00(.000)?Z"}$""",
             (await _api.GetAsync("/v1/sequences/fives")).BodyText
         );
     }
