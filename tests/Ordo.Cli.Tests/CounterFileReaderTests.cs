@@ -9,7 +9,7 @@ public sealed class CounterFileReaderTests
     private readonly List<string> _errors = [];
 
     [Theory]
-    [InlineData("a,41\nb,7")]
+    [InlineData("a,41\nb,7\n")]
     [InlineData("\uFEFFa;41;\r\n;;\r\n\r\n\"b\";\"007\";\r\n")]
     [InlineData("a\t41\rb\t7\ra\t41\r")]
     [InlineData("sep=;\nCounters, January\nNote;Last ID;Name\nx, y;41;a\n;=\"7\";'b\n")]
@@ -41,6 +41,7 @@ public sealed class CounterFileReaderTests
     }
 
     [Theory]
+    [InlineData("a,41\nb,7", "Line 2 has no line break")]
     [InlineData("a,41\na,50\n", "Line 2 has other values for 'a' than line 1")]
     [InlineData("Year,2026\nname,last\na,41\n", "Line 2 is a header below other rows")]
     [InlineData("name,last,step\na,41,0\n", "Line 2 has '0' as the step of 'a'")]

@@ -49,7 +49,7 @@ internal sealed class CounterFileReader(Action<string> onError)
                 CsvFile.RejectOtherFormat(line);
             }
 
-            if (!hasLineBreak && !stream.CanSeek)
+            if (!hasLineBreak)
             {
                 // A program that dies while it writes "a,41" can leave "a,4", and IDs from 5 would then repeat.
                 Report($"Line {number} has no line break, so it may be cut off. End every row with one.");
@@ -64,11 +64,6 @@ internal sealed class CounterFileReader(Action<string> onError)
                 {
                     yield return counter;
                 }
-            }
-
-            if (!hasLineBreak && stream.CanSeek)
-            {
-                Notes.Add(NumberFileReader.MissingLineBreakNote);
             }
         }
 

@@ -18,9 +18,6 @@ internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberR
     /// <summary>In the row <c>NAME,none</c>, this word states that the sequence has never issued a number.</summary>
     public const string None = "none";
 
-    public const string MissingLineBreakNote =
-        "The file does not end with a line break. Check that it was not cut off.";
-
     private readonly NumberFileLayoutFinder _finder = new(options);
     private readonly TextRowClassifier _classifier = new(options);
     private readonly RowTally _textRows = new("Rows that are titles or totals");
@@ -82,7 +79,7 @@ internal sealed class NumberFileReader(NumberFileOptions options, Action<NumberR
         Notes.AddRange(tallies.Where(tally => tally.Count > 0).Select(tally => tally.ToString()));
         if (!file.EndsWithLineBreak)
         {
-            Notes.Add(MissingLineBreakNote);
+            Notes.Add("The file does not end with a line break. Check that it was not cut off.");
         }
     }
 
