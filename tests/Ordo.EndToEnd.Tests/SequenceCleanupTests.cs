@@ -13,7 +13,7 @@ public sealed class SequenceCleanupTests(SharedMember shared)
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", b, "--start", "7");
         Assert.Single(await ListAsync("--unused-for", "1h"));
         var table = await ListAsync("--sort", "last-used");
-        Assert.Matches($"^{b} +none +1 +active ", table[2]);
+        Assert.Matches($"^{b} +none, begins with 7 +1 +active ", table[2]);
 
         var outdated = await DeleteAsync($"{a}  1  1  active  2020-01-01T00:00Z");
         Assert.Equal(ExitCodes.Rejected, outdated.ExitCode);

@@ -21,7 +21,8 @@ internal static class SeqDeleteCommand
         {
             Description =
                 "The sequences, or - to read one name from each line of standard input. The input can also be the "
-                + "table of 'ordo seq list'. A sequence that has been used since that listing is then kept.",
+                + "table of 'ordo seq list'. With that command's --unused-for or --deleted, a sequence that has "
+                + "been used since the listing is kept.",
             HelpName = "NAME",
             Arity = ArgumentArity.OneOrMore,
             CustomParser = ParseNames,

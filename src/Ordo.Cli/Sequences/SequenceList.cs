@@ -24,24 +24,35 @@ internal static class SequenceList
     }
 
     /// <summary>
-    /// Reads names or rows of the table, one on each line. The deletion of a row has the condition that the sequence
-    /// has not been used since it was listed.
+    /// Reads either names or rows of the table, one on each line. The deletion of a row has the condition that the
+    /// sequence still has the listed hour of its last use, or is still deleted.
     /// </summary>
-    /// <exception cref="CommandException">A line is neither a name nor a row.</exception>
+    /// <exception cref="CommandException">A line is invalid.</exception>
     public static IEnumerable<Proto.DeleteSequenceRequest> Read(TextReader input)
     {
+        bool? isTable = null;
         for (var lineNumber = 1; input.ReadLine() is { } line; lineNumber++)
         {
             // Files that were concatenated have a byte order mark at the start of each part.
             var fields = line.TrimStart('\uFEFF').Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
-            if (fields is [] or ["name", "last", "step", "state", "last", "used"])
+            if (fields is [])
             {
                 continue;
             }
 
-            if (ParseRow(fields) is not { } request)
+            // In a table, a single word is a row that was cut off, and may be the name of another sequence.
+            isTable ??= fields.Length > 1;
+            if (isTable.Value && fields is ["name", "last", "step", "state", "last", "used"])
             {
-                throw Invalid(lineNumber, "Give one name on each line, or the table of 'ordo seq list'.");
+                continue;
+            }
+
+            if ((isTable.Value ? ParseRow(fields) : ParseName(fields)) is not { } request)
+            {
+                throw Invalid(
+                    lineNumber,
+                    "Give either one name on each line, or complete rows of 'ordo seq list' whose last use is known."
+                );
             }
 
             if (StateMachine.SequenceRules.ValidateName(request.Name) is { } error)
@@ -55,7 +66,7 @@ internal static class SequenceList
 
     private static string[] ToRow(SequenceInfo sequence)
     {
-        var last = SequencePrinter.HasIssued(sequence) ? sequence.LastNumber ?? $"{sequence.LastId}" : "none";
+        var last = sequence.LastNumber ?? SequencePrinter.FormatLastId(sequence);
         var state = sequence switch
         {
             { Suspended: true } => "suspended",
@@ -66,15 +77,24 @@ internal static class SequenceList
     }
 
     /// <remarks>The step is not remembered, so the last ID is known only as a bound.</remarks>
-    private static string[] ToDeletedRow(Proto.Sequence sequence) =>
-        [sequence.Name, sequence.HasNextId ? $"below {sequence.NextId}" : NoValue, NoValue, Deleted, NoValue];
+    private static string[] ToDeletedRow(Proto.Sequence sequence)
+    {
+        var last = sequence switch
+        {
+            { MustBeNamed: true } => "unknown after a restore",
+            { HasNextId: true } => $"below {sequence.NextId}",
+            _ => NoValue,
+        };
+        return [sequence.Name, last, NoValue, Deleted, NoValue];
+    }
+
+    private static Proto.DeleteSequenceRequest? ParseName(string[] fields) =>
+        fields is [var name] ? new() { Name = name } : null;
 
     private static Proto.DeleteSequenceRequest? ParseRow(string[] fields) =>
         fields switch
         {
-            [var name] => new() { Name = name },
             [var name, _, .., NoValue, Deleted, NoValue] => new() { Name = name, MustBeDeleted = true },
-            [var name, _, .., _, _, SequencePrinter.UnknownTime] => new() { Name = name },
             [var name, _, .., _, _, var text] when ParseHour(text) is { } hour => new()
             {
                 Name = name,

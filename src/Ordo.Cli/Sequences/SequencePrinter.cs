@@ -11,7 +11,6 @@ namespace Ordo.Cli.Sequences;
 internal static class SequencePrinter
 {
     public const string HourFormat = "yyyy-MM-dd'T'HH:mm'Z'";
-    public const string UnknownTime = "unknown";
 
     private const int MaxListedCounters = 20;
 
@@ -28,14 +27,20 @@ internal static class SequencePrinter
     public static string DescribeCreation(SequenceInfo sequence) =>
         sequence.AlreadyExisted == true ? $"exists {sequence.Name}" : $"created {sequence.Name}";
 
-    public static bool HasIssued(SequenceInfo sequence) =>
-        sequence.Format is null ? sequence.LastId >= sequence.Start : sequence.LastNumber is not null;
+    /// <remarks>The start matters, because another system may have issued the IDs before it.</remarks>
+    public static string FormatLastId(SequenceInfo sequence) =>
+        sequence switch
+        {
+            { Format: null } when sequence.LastId < sequence.Start => $"none, begins with {sequence.Start}",
+            { Format: not null, LastNumber: null } => "none",
+            _ => $"{sequence.LastId}",
+        };
 
     public static bool IsExhausted(SequenceInfo sequence) =>
         sequence.Format is null && sequence.LastId > long.MaxValue - sequence.Step;
 
     public static string FormatLastUse(SequenceInfo sequence) =>
-        sequence.LastUsedAt?.UtcDateTime.ToString(HourFormat, CultureInfo.InvariantCulture) ?? UnknownTime;
+        sequence.LastUsedAt?.UtcDateTime.ToString(HourFormat, CultureInfo.InvariantCulture) ?? "unknown";
 
     public static IEnumerable<string> Describe(SequenceInfo sequence)
     {
@@ -50,12 +55,7 @@ internal static class SequencePrinter
             yield return "state: exhausted, because no further ID is possible";
         }
 
-        yield return (HasIssued(sequence), sequence.Format) switch
-        {
-            (true, _) => $"last ID: {sequence.LastId}",
-            (false, null) => $"last ID: none, begins with {sequence.Start}",
-            _ => "last ID: none",
-        };
+        yield return $"last ID: {FormatLastId(sequence)}";
         yield return $"step: {sequence.Step}";
         yield return $"key retention: {SettingText.FormatDuration(sequence.KeyRetention)}";
         yield return $"last used: {FormatLastUse(sequence)}";

@@ -31,6 +31,12 @@ internal sealed record OperationHost(MemberHost Member, TimeSpan RequestTimeout,
     /// <summary>Verifies the JSON Web Tokens of the API port. It is null for the in-process transport.</summary>
     public JwtVerifier? Jwts { get; init; }
 
+    public ClusterTimeRefresher ClusterTime { get; } =
+        new(
+            async command => await Member.SubmitAsync(Principal.System, command, session: null, RequestTimeout),
+            Member.Clock
+        );
+
     public CleanupSubmitter Cleanup { get; } =
         new(
             async command =>

@@ -11,6 +11,36 @@ public sealed class SequenceSelectionTests
     private const long HourMs = TimeSpan.MillisecondsPerHour;
     private const long StartMs = 500_000 * HourMs;
 
+    [Fact]
+    public async Task Cluster_time_that_stays_behind_is_refreshed_once_a_minute()
+    {
+        var clock = new TestClock(DateTimeOffset.FromUnixTimeMilliseconds(StartMs));
+        var commandCount = 0;
+        var refresher = new ClusterTimeRefresher(_ => Task.FromResult(++commandCount), clock);
+
+        for (var second = 0; second <= 150; second += 5)
+        {
+            await refresher.RefreshAsync(StartMs);
+            clock.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        Assert.Equal(2, commandCount); // After 65 and 125 seconds.
+    }
+
+    [Fact]
+    public void Deleted_sequence_without_a_safe_next_ID_gets_no_advice_to_purge_it()
+    {
+        var result = CommandResult.FromStatus(CommandStatus.SequenceNotFound, new DeletedSequence(NextId: null));
+
+        var error = CommandErrors.FromResult(result, new NextIdsCommand("a", CreateIfMissing: false));
+
+        Assert.EndsWith(
+            "was deleted. 'ordo seq get a' says whether it can continue.",
+            error.Message,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData((3 * HourMs) - 1, false)]
     [InlineData(3 * HourMs, true)]

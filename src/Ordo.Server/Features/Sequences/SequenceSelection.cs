@@ -8,8 +8,6 @@ namespace Ordo.Server.Features;
 /// <summary>Decides which sequences a list contains.</summary>
 internal static class SequenceSelection
 {
-    private const long MaxClusterTimeAgeMs = TimeSpan.MillisecondsPerMinute;
-
     public static string? Validate(ListSequencesRequest request) =>
         request switch
         {
@@ -21,12 +19,12 @@ internal static class SequenceSelection
 
     /// <summary>Makes sure that the state knows the last uses and the current time.</summary>
     /// <remarks>
-    /// Ages are measured in cluster time, so that a member with a fast clock cannot make a sequence look unused. That
-    /// time advances only with commands, so an idle cluster needs a harmless one. If that fails, fewer sequences match.
+    /// Ages are measured in cluster time, so that a member with a fast clock cannot make a sequence look unused.
+    /// Deleted names need feature level 2 as well, because an older member would ignore the condition of their purge.
     /// </remarks>
     public static async ValueTask<OperationError?> PrepareAsync(ListSequencesRequest request, OperationCall call)
     {
-        if (request.UnusedFor is null)
+        if (request is { UnusedFor: null, Deleted: false })
         {
             return null;
         }
@@ -37,10 +35,9 @@ internal static class SequenceSelection
             return read.Error;
         }
 
-        var isStale = call.Clock.GetUtcNow().ToUnixTimeMilliseconds() - read.Value > MaxClusterTimeAgeMs;
-        if (isStale && request.ReadLevel != ReadLevel.Local)
+        if (request is { UnusedFor: not null, After: "", ReadLevel: not ReadLevel.Local })
         {
-            await call.Member.SubmitAsync(Principal.System, new SweepLocksCommand(), session: null, call.Timeout);
+            await call.Host.ClusterTime.RefreshAsync(read.Value);
         }
 
         return null;
@@ -68,7 +65,7 @@ internal static class SequenceSelection
             ? state.ClusterTimeMs
             : new OperationError(
                 OrdoErrorCode.Rejected,
-                $"The cluster has feature level {state.ClusterFeatureLevel}, so it does not record when sequences are "
-                    + "used. Upgrade all members and standbys."
+                $"Listing unused or deleted sequences requires feature level {FeatureLevel.Second}. Upgrade all "
+                    + "members and standbys. Until then, delete or purge sequences by their names."
             );
 }

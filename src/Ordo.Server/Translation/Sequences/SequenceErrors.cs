@@ -16,7 +16,14 @@ internal static class SequenceErrors
         {
             CommandStatus.SequenceNotFound when result.Payload is DeletedSequence deleted => NotFoundAfterDeletion(
                 name,
-                command is DeleteSequenceCommand ? DescribePurge(name) : DescribeContinuation(name, deleted.NextId)
+                (command, deleted.NextId) switch
+                {
+                    (DeleteSequenceCommand, _) => DescribePurge(name),
+
+                    // The result does not say whether a resume could confirm the last ID after a restore.
+                    (_, null) => $"{ShellCommand.Mention($"ordo seq get {name}")} says whether it can continue.",
+                    (_, var nextId) => DescribeContinuation(name, nextId),
+                }
             ),
             CommandStatus.SequenceNotFound when RaisesCounter(command) => new(
                 OrdoErrorCode.SequenceNotFound,
