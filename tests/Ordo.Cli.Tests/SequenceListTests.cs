@@ -27,6 +27,14 @@ public sealed class SequenceListTests
     [Fact]
     public void Row_without_a_last_use_is_rejected() => AssertRejected("a  41  1  active  unknown");
 
+    [Fact]
+    public void Name_is_rejected_if_it_may_be_cut_off()
+    {
+        AssertRejected("shop.122\nshop.12");
+        var requests = SequenceList.Read(new StringReader("shop.122\r\nshop.123\r\n"));
+        Assert.Equal(["shop.122", "shop.123"], requests.Select(request => request.Name));
+    }
+
     private static void AssertRejected(string input) =>
         Assert.Throws<CommandException>(() => SequenceList.Read(new StringReader(input)).ToList());
 }

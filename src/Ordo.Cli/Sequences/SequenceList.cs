@@ -30,9 +30,12 @@ internal static class SequenceList
     /// <exception cref="CommandException">A line is invalid.</exception>
     public static IEnumerable<Proto.DeleteSequenceRequest> Read(TextReader input)
     {
+        var lines = input.ReadToEnd().ReplaceLineEndings("\n").Split('\n');
         bool? isTable = null;
-        for (var lineNumber = 1; input.ReadLine() is { } line; lineNumber++)
+        for (var lineNumber = 1; lineNumber <= lines.Length; lineNumber++)
         {
+            var line = lines[lineNumber - 1];
+
             // Files that were concatenated have a byte order mark at the start of each part.
             var fields = line.TrimStart('\uFEFF').Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
             if (fields is [])
@@ -45,6 +48,11 @@ internal static class SequenceList
             if (isTable.Value && fields is ["name", "last", "step", "state", "last", "used"])
             {
                 continue;
+            }
+
+            if (!isTable.Value && lineNumber == lines.Length)
+            {
+                throw Invalid(lineNumber, "It has no line break, so its name may be cut off. End every line with one.");
             }
 
             if ((isTable.Value ? ParseRow(fields) : ParseName(fields)) is not { } request)
