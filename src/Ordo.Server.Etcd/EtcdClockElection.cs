@@ -40,7 +40,7 @@ internal sealed class EtcdClockElection(EtcdConnection etcd, PrefixedEtcdStore k
                     keys.CreatePutOp("clock-owner", $"{self}", _leaseId)
                 );
         }
-        catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
+        catch (RpcException failure) when (EtcdError.GetTreatment(failure) == EtcdErrorTreatment.ReplaceLease)
         {
             return false; // The lease expired before it was used.
         }

@@ -11,7 +11,7 @@ internal static class EtcdClusterTerminator
 {
     private const string RetryAdvice = "The command may have taken effect, and can be repeated.";
 
-    /// <summary>Gives up as soon as etcd denies access or has been unavailable for a few seconds.</summary>
+    /// <summary>Gives up as soon as etcd rejects a call or has been unavailable for a few seconds.</summary>
     /// <returns>An error message, or null if the cluster is terminated.</returns>
     /// <exception cref="MemberInvariantException">The TLS files or the cluster's keys cannot be read.</exception>
     public static async Task<string?> TerminateAsync(EtcdOptions options, Guid clusterId, TimeProvider clock)

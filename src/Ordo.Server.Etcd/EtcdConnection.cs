@@ -14,14 +14,9 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Etcd;
 
 /// <summary>Connects to etcd. It prefers the leader, and fails over to the next server when a call fails.</summary>
-/// <remarks>Calls throw an <see cref="RpcException"/> only for errors other than outages and denials.</remarks>
+/// <remarks>Calls throw an <see cref="RpcException"/> only for the errors that are not retried here.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
-    public const string QuotaExceededMessage =
-        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
-        + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
-        + "filling up again, enable automatic compaction by starting etcd with --auto-compaction-retention=5m.";
-
     private const long NoOutage = -1;
 
     /// <summary>This is longer than an etcd election takes with the default settings.</summary>
@@ -30,7 +25,7 @@ internal sealed partial class EtcdConnection : IDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Each retry logs in again, which costs etcd a slow password hash.</summary>
-    private static readonly TimeSpan DenialRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RejectionRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly EtcdOptions _options;
     private readonly EtcdHealthTracker _health;
@@ -44,7 +39,7 @@ internal sealed partial class EtcdConnection : IDisposable
     private ServerSelection _currentServer;
     private Metadata? _cachedRequestHeaders;
     private long _outageStartedAt = NoOutage;
-    private long _lastDeniedAt = NoOutage;
+    private long _lastRejectedAt = NoOutage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
     public EtcdConnection(
@@ -94,26 +89,8 @@ internal sealed partial class EtcdConnection : IDisposable
 
     public string DisplayName => $"etcd at {string.Join(", ", _options.Servers)}";
 
-    /// <summary>Returns whether etcd rejected a request because its storage quota is exhausted.</summary>
-    public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
-
-    /// <summary>Explains an error that is not transient, and says what to do.</summary>
-    public string DescribeError(RpcException rpcError) =>
-        rpcError.Status.Detail switch
-        {
-            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => QuotaExceededMessage,
-            var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
-                + "Configure etcd to allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
-            var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
-                $"Expected {DisplayName}, but the server does not offer the etcd API: "
-                    + $"{detail.TrimEnd('.')}. Set etcd:servers to addresses with the client ports of etcd (2379 by "
-                    + "default).",
-            "etcdserver: authentication is not enabled" =>
-                "Authentication is turned off in etcd. Turn it on, or remove the setting etcd:user.",
-            var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
-                + $"with an etcd user that may read and write keys with the prefix '{_options.KeyPrefix}' "
-                + "(the etcd:user setting).",
-        };
+    /// <inheritdoc cref="EtcdError.Describe"/>
+    public string DescribeError(RpcException failure) => EtcdError.Describe(failure.Status, _options.KeyPrefix);
 
     /// <summary>Makes one attempt of a call. Returns null if the outcome is unknown.</summary>
     /// <param name="timeout">The timeout of the attempt. The default is two seconds.</param>
@@ -176,7 +153,7 @@ internal sealed partial class EtcdConnection : IDisposable
             {
                 hasResponse = await watch.ResponseStream.MoveNext(CancellationToken.None);
             }
-            catch (RpcException failure) when (IsTransient(failure) || IsDenial(failure))
+            catch (RpcException failure) when (IsRetried(failure))
             {
                 hasResponse = false; // If the failure persists, the next watch reports it.
             }
@@ -203,11 +180,20 @@ internal sealed partial class EtcdConnection : IDisposable
     /// leader in the background. This lowers latency, because the leader learns of commits one network hop before its
     /// followers.
     /// </summary>
-    public async Task<StatusResponse> RefreshStatusAsync()
+    /// <returns>Null if this user may not read the status, which some versions of etcd show only to root.</returns>
+    public async Task<StatusResponse?> RefreshStatusAsync()
     {
-        var status = await CallWithRetryAsync(
-            (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
-        );
+        StatusResult? result = null;
+        while (result is null)
+        {
+            result = await CallOnceOrSwitchServerAsync(_currentServer, ReadStatusAsync, CallTimeout);
+        }
+
+        if (result.Status is not { } status)
+        {
+            return null;
+        }
+
         // Search for the leader's address only once per leader change. The leader may not be among the configured
         // servers.
         if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer))
@@ -243,6 +229,18 @@ internal sealed partial class EtcdConnection : IDisposable
         catch (Exception failure) when (failure is not RpcException { StatusCode: not StatusCode.OK })
         {
             throw new RpcException(new Status(StatusCode.Unavailable, failure.Message, failure));
+        }
+    }
+
+    private static async Task<StatusResult> ReadStatusAsync(CallInvoker server, CallOptions options)
+    {
+        try
+        {
+            return new(await new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), options));
+        }
+        catch (RpcException failure) when (EtcdError.IsPermissionDenied(failure))
+        {
+            return new(Status: null);
         }
     }
 
@@ -289,20 +287,23 @@ internal sealed partial class EtcdConnection : IDisposable
             RecordSuccess();
             return response;
         }
-        catch (RpcException failure) when (IsDenial(failure))
-        {
-            RecordDenial(failure);
-            await Task.Delay(DenialRetryDelay, _clock, _stopToken);
-            return null;
-        }
-        catch (RpcException failure) when (IsTransient(failure))
+        catch (RpcException failure) when (IsRetried(failure))
         {
             _stopToken.ThrowIfCancellationRequested();
             _cachedRequestHeaders = null; // Log in to etcd again, because the authentication token may have expired.
-            if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
+            var treatment = EtcdError.GetTreatment(failure);
+            var hasSwitched = await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length);
+            if (treatment == EtcdErrorTreatment.ReportAndRetry)
+            {
+                RecordRejection(failure);
+                await Task.Delay(RejectionRetryDelay, _clock, _stopToken);
+                return null;
+            }
+
+            if (hasSwitched)
             {
                 RecordOutage(failure.Status, startedAt);
-                if (IsTimeout(failure.Status))
+                if (treatment == EtcdErrorTreatment.LeaveServer)
                 {
                     Disconnect(selection.ServerIndex);
                 }
@@ -322,19 +323,18 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
-    private void RecordDenial(RpcException denial)
+    private void RecordRejection(RpcException rejection)
     {
         lock (_outageLock)
         {
-            _cachedRequestHeaders = null;
-            _lastDeniedAt = _clock.GetTimestamp();
-            _health.Set(EtcdProblem.AccessDenied, DescribeError(denial));
+            _lastRejectedAt = _clock.GetTimestamp();
+            _health.Set(EtcdProblem.CallsRejected, DescribeError(rejection));
         }
     }
 
     private void RecordSuccess()
     {
-        if (Volatile.Read(ref _outageStartedAt) == NoOutage && Volatile.Read(ref _lastDeniedAt) == NoOutage)
+        if (Volatile.Read(ref _outageStartedAt) == NoOutage && Volatile.Read(ref _lastRejectedAt) == NoOutage)
         {
             return;
         }
@@ -344,11 +344,11 @@ internal sealed partial class EtcdConnection : IDisposable
             _outageStartedAt = NoOutage;
             var hasRecovered = _health.Clear(EtcdProblem.Unreachable);
 
-            // etcd may allow this call but deny others. Those would have been retried and denied again by now.
-            if (_lastDeniedAt != NoOutage && _clock.GetElapsedTime(_lastDeniedAt) > DenialRetryDelay + CallTimeout)
+            // etcd may allow this call but reject others. Those would have been retried and rejected again by now.
+            if (_lastRejectedAt != NoOutage && _clock.GetElapsedTime(_lastRejectedAt) > RejectionRetryDelay + CallTimeout)
             {
-                _lastDeniedAt = NoOutage;
-                hasRecovered |= _health.Clear(EtcdProblem.AccessDenied);
+                _lastRejectedAt = NoOutage;
+                hasRecovered |= _health.Clear(EtcdProblem.CallsRejected);
             }
 
             if (hasRecovered)
@@ -361,7 +361,7 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>Reports etcd as unreachable once all calls have failed for longer than an election takes.</summary>
     private void RecordOutage(Status failure, long startedAt)
     {
-        var reason = IsTimeout(failure)
+        var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
         lock (_outageLock)
@@ -375,9 +375,7 @@ internal sealed partial class EtcdConnection : IDisposable
             {
                 _health.Set(
                     EtcdProblem.Unreachable,
-                    $"{DisplayName} is unavailable ({reason.TrimEnd('.')}). Check whether a quorum of its servers is "
-                        + "running, and whether etcd:servers is right. With TLS, each address must begin with https://, "
-                        + "and etcd:ca, etcd:certificate and etcd:key must match what etcd expects."
+                    $"{DisplayName} is unavailable ({reason.TrimEnd('.')}). {EtcdError.Classify(failure).Advice}"
                 );
             }
         }
@@ -395,29 +393,11 @@ internal sealed partial class EtcdConnection : IDisposable
     private ServerSelection CreateServerSelection(int server) =>
         new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
 
-    /// <summary>
-    /// Returns whether a retry may succeed. This includes authentication errors, because a token becomes invalid when
-    /// it expires or when etcd's users or roles change.
-    /// </summary>
-    private static bool IsTransient(RpcException failure) =>
-        failure.StatusCode
-            is StatusCode.Unavailable
-                or StatusCode.DeadlineExceeded
-                or StatusCode.Cancelled
-                or StatusCode.Unknown
-                or StatusCode.Internal
-                or StatusCode.Aborted
-                or StatusCode.Unauthenticated
-        || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
-
-    private static bool IsTimeout(Status status) =>
-        status.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled;
-
-    /// <summary>Returns whether the call can succeed once an operator has changed the users or roles of etcd.</summary>
-    private static bool IsDenial(RpcException failure) =>
-        failure.StatusCode == StatusCode.PermissionDenied
-        || failure.Status.Detail.StartsWith("etcdserver: authentication ", StringComparison.Ordinal)
-        || failure.Status.Detail.StartsWith("etcdserver: user name ", StringComparison.Ordinal);
+    private static bool IsRetried(RpcException failure) =>
+        EtcdError.GetTreatment(failure)
+            is EtcdErrorTreatment.Retry
+                or EtcdErrorTreatment.LeaveServer
+                or EtcdErrorTreatment.ReportAndRetry;
 
     /// <summary>
     /// Creates the headers for all calls. The "hasleader" header makes an etcd server fail the call if it has no
@@ -490,6 +470,9 @@ internal sealed partial class EtcdConnection : IDisposable
 
     [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "Reconnected to {Name}.")]
     private partial void LogOutageEnded(string name);
+
+    /// <param name="Status">Null if etcd has denied the call.</param>
+    private sealed record StatusResult(StatusResponse? Status);
 
     /// <summary>
     /// The etcd server that currently receives all calls. The token source is canceled when the connection switches to

@@ -16,6 +16,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private const int RoundsPerWriteWhileFull = 30;
     private const string TerminatedMessage = "This cluster was terminated. Use the cluster that replaces it.";
 
+    private const string StatusDeniedMessage =
+        "etcd shows its status only to root, so this member cannot enforce etcd:maxBytes or prefer etcd's leader. "
+        + "Monitor the size of etcd yourself, or upgrade etcd to the latest patch release.";
+
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SnapshotPollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -40,6 +44,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
+    private bool _isStatusDenied;
     private Task _trimTask = Task.CompletedTask;
     private int _roundsWhileFull;
     private Task _saveLastBatchTask = Task.CompletedTask;
@@ -197,7 +202,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 await work();
                 return;
             }
-            catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+            catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
             {
                 _health.Set(EtcdProblem.NoSpace, _connection.DescribeError(failure));
                 await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
@@ -397,7 +402,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>Returns whether etcd no longer has the revision that a read has asked for.</summary>
-    private static bool IsRevisionMissing(RpcException failure) => failure.StatusCode == StatusCode.OutOfRange;
+    private static bool IsRevisionMissing(RpcException failure) =>
+        EtcdError.GetTreatment(failure) == EtcdErrorTreatment.ReadAgain;
 
     /// <summary>
     /// Delivers batches to the member, and pauses while its inbox holds too many entries. This limits memory use,
@@ -428,7 +434,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         do
         {
             await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
-            await IgnoreNoSpaceAsync(RunMaintenanceAsync());
+            await RunMaintenanceAndCheckSpaceAsync();
             if (
                 _logMachine.Query(log => log.LastBatch) is var lastBatch
                 && _enrollment.IsNewerThanSaved(lastBatch)
@@ -446,6 +452,26 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 );
             }
         } while (await timer.WaitForNextTickAsync(_stopSource.Token));
+    }
+
+    /// <summary>Without etcd's status, only the calls of the maintenance show whether etcd is full.</summary>
+    private async Task RunMaintenanceAndCheckSpaceAsync()
+    {
+        try
+        {
+            await RunMaintenanceAsync();
+            if (_isStatusDenied)
+            {
+                _health.Clear(EtcdProblem.NoSpace);
+            }
+        }
+        catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
+        {
+            if (_isStatusDenied)
+            {
+                _health.Set(EtcdProblem.NoSpace, EtcdError.QuotaExceededMessage);
+            }
+        }
     }
 
     private async Task RunMaintenanceAsync()
@@ -509,11 +535,24 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private async Task<long> RefreshEtcdFreeSpaceAsync()
     {
         var status = await _connection.RefreshStatusAsync();
+        if (status is null && !_isStatusDenied)
+        {
+            EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, StatusDeniedMessage);
+        }
+
+        _isStatusDenied = status is null;
+        if (status is null)
+        {
+            // The capacity still limits the bytes in flight, and the log that is kept for lagging members.
+            _context.PostInput(new EtcdInput.SizeMeasured(UsedBytes: 0, _options.MaxDatabaseBytes));
+            return _options.MaxDatabaseBytes;
+        }
+
         var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
         _context.PostInput(new EtcdInput.SizeMeasured(status.DbSizeInUse, _options.MaxDatabaseBytes));
         if (status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)))
         {
-            _health.Set(EtcdProblem.NoSpace, EtcdConnection.QuotaExceededMessage);
+            _health.Set(EtcdProblem.NoSpace, EtcdError.QuotaExceededMessage);
         }
         else if (freeBytes < 0)
         {
@@ -543,7 +582,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             await work;
         }
-        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
         {
             // The error can be ignored here. The maintenance loop reports that etcd is full, and the skipped work is
             // repeated later.

@@ -74,7 +74,7 @@ internal sealed class EtcdExternalLog : IExternalLog
         {
             return await _registry.ReadAsync();
         }
-        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
         {
             return new ExternalLogState.Unavailable(_connection.DescribeError(failure));
         }
@@ -98,7 +98,7 @@ internal sealed class EtcdExternalLog : IExternalLog
         {
             // DisposeAsync has canceled the work.
         }
-        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
         {
             // The cluster was not created. The member tries again when a later poll finds the prefix empty.
             var reason = _connection.DescribeError(failure);

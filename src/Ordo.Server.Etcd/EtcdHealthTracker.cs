@@ -10,8 +10,8 @@ internal enum EtcdProblem
     /// <summary>The member is about to stop.</summary>
     Fatal,
 
-    /// <summary>etcd has recently rejected the credentials or permissions of this member.</summary>
-    AccessDenied,
+    /// <summary>etcd has recently rejected a call, for example because of the permissions of this member.</summary>
+    CallsRejected,
 
     /// <summary>No quorum of etcd has answered for several seconds.</summary>
     Unreachable,
@@ -63,7 +63,7 @@ internal sealed partial class EtcdHealthTracker(MemberId member, Action<LogBacke
             // even if its error text changes.
             if (problem != EtcdProblem.Fatal && !(isKnown && problem <= EtcdProblem.Unreachable))
             {
-                var text = problem == EtcdProblem.AccessDenied ? $"{reason} The member keeps retrying." : reason;
+                var text = problem == EtcdProblem.CallsRejected ? $"{reason} The member keeps retrying." : reason;
                 LogProblem(logger, member.Value, text);
             }
         }

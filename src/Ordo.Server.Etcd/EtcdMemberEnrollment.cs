@@ -142,7 +142,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                 );
             }
         }
-        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        catch (RpcException failure) when (EtcdError.IsNoSpace(failure))
         {
             // etcd is full, so this member cannot write the key that reports the data loss. This is safe for now,
             // because a full etcd also rejects the other members' commands.
