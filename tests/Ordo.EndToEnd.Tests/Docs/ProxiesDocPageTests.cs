@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
@@ -13,26 +14,12 @@ public sealed class ProxiesDocPageTests
     [InlineData("haproxy")]
     public async Task Client_library_and_HTTP_clients_work_through_the_documented_proxy(string proxy)
     {
-        var program = $"/usr/sbin/{proxy}";
-        Prerequisite.Require(File.Exists(program), $"the package {proxy}");
-        Prerequisite.RequirePrograms("curl");
+        RequirePrograms(proxy);
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.RunOrdoAndGetOutputAsync("certs", "create", "--out", "certs", "--host", "localhost");
         var certificates = Path.Combine(cluster.WorkingDirectory, "certs");
-        File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
-        File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));
         var port = TestPortAllocator.AllocateTcp();
-        var configuration = Path.Combine(cluster.WorkingDirectory, "proxy.conf");
-        File.WriteAllText(
-            configuration,
-            SubstituteLocalAddresses(ReadDocumentedConfiguration(proxy), cluster, port, certificates)
-        );
-        string[] arguments = proxy == "nginx" ? ["-p", cluster.WorkingDirectory, "-e", "stderr", "-c"] : ["-db", "-f"];
-        await using var proxyProcess = TestChildProcess.Start(
-            cluster.WorkingDirectory,
-            program,
-            [.. arguments, configuration]
-        );
+        var members = cluster.MemberClients.Select(member => member.ApiAddress);
+        await using var proxyProcess = await StartProxyAsync(proxy, cluster.WorkingDirectory, port, members);
 
         var url = $"https://localhost:{port}";
         var environment = new Dictionary<string, string>
@@ -62,6 +49,9 @@ public sealed class ProxiesDocPageTests
             (
                 await RunCurlAsync(version, "-d", "", "-H", $"Origin: {url}", $"{url}/v1/sequences/a/next")
             ).AssertSuccess();
+            var node = $"{url}/v1/nodes/a%20b";
+            (await RunCurlAsync(version, "-X", "PUT", "--json", """{"data":"b"}""", node)).AssertSuccess();
+            (await RunCurlAsync(version, "-X", "DELETE", node)).AssertSuccess();
             var crossOriginResult = await RunCurlAsync(
                 version,
                 "-d",
@@ -113,6 +103,87 @@ public sealed class ProxiesDocPageTests
             );
     }
 
+    [Theory]
+    [InlineData("PUT", "/v1/nodes/a")]
+    [InlineData("DELETE", "/v1/nodes/a")]
+    [InlineData("POST", "/v1/sequences/a/next")]
+    [InlineData("PUT", "/ordo/v1/nodes/a")]
+    public async Task Nginx_does_not_repeat_a_write_whose_response_is_lost(string method, string path)
+    {
+        using var member = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
+        member.Start();
+        var status = SendThroughNginxAsync(member, method, path);
+        var accepted = member.AcceptSocketAsync(TestContext.Current.CancellationToken).AsTask();
+        await await Task.WhenAny(status, accepted);
+        using (var connection = await accepted)
+        {
+            Assert.NotEqual(0, await connection.ReceiveAsync(new byte[4096], TestContext.Current.CancellationToken));
+        }
+
+        await Eventually.TrueAsync("nginx responds or tries again", () => status.IsCompleted || member.Pending());
+        Assert.False(member.Pending());
+        Assert.Equal("502", await status);
+    }
+
+    [Theory]
+    [InlineData("PUT", "/v1/nodes/a")]
+    [InlineData("POST", "/ordo.v1.SequenceService/Next")]
+    public async Task Nginx_soon_gives_up_on_machines_that_drop_packets(string method, string path)
+    {
+        // The kernel ignores attempts to connect while the backlog is full.
+        using var member = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
+        member.Start(backlog: 0);
+        using var filler = new TcpClient();
+        await filler.ConnectAsync((IPEndPoint)member.LocalEndpoint, TestContext.Current.CancellationToken);
+
+        Assert.Equal("504", await SendThroughNginxAsync(member, method, path));
+    }
+
+    /// <summary>Uses one listener for all three members. Returns the status, or 000 after half a minute.</summary>
+    private static async Task<string> SendThroughNginxAsync(TcpListener member, string method, string path)
+    {
+        RequirePrograms("nginx");
+        using var folder = new TemporaryFolder();
+        var port = TestPortAllocator.AllocateTcp();
+        var members = Enumerable.Repeat($"{member.LocalEndpoint}", 3);
+        await using var nginx = await StartProxyAsync("nginx", folder.Path, port, members);
+        await Eventually.TrueAsync("nginx listens", () => File.Exists(folder["nginx.pid"]));
+        string[] options = ["-s", "--noproxy", "*", "--cacert", "certs/ca.pem", "--max-time", "30", "-o", "response"];
+        var result = await TestChildProcess.RunAsync(
+            folder.Path,
+            "curl",
+            [.. options, "-w", @"%{http_code}\n", "-X", method, $"https://localhost:{port}{path}"]
+        );
+        return Assert.Single(result.OutputLines);
+    }
+
+    private static void RequirePrograms(string proxy)
+    {
+        Prerequisite.Require(File.Exists($"/usr/sbin/{proxy}"), $"the package {proxy}");
+        Prerequisite.RequirePrograms("curl");
+    }
+
+    private static async Task<TestChildProcess> StartProxyAsync(
+        string proxy,
+        string directory,
+        int port,
+        IEnumerable<string> members
+    )
+    {
+        string[] createCertificates = ["certs", "create", "--out", "certs", "--host", "localhost"];
+        (await TestChildProcess.RunOrdoAsync(directory, createCertificates)).AssertSuccess();
+        var certificates = Path.Combine(directory, "certs");
+        File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
+        File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));
+        var configuration = Path.Combine(directory, "proxy.conf");
+        File.WriteAllText(
+            configuration,
+            SubstituteLocalAddresses(ReadDocumentedConfiguration(proxy), members, port, certificates)
+        );
+        string[] arguments = proxy == "nginx" ? ["-p", directory, "-e", "stderr", "-c"] : ["-db", "-f"];
+        return TestChildProcess.Start(directory, $"/usr/sbin/{proxy}", [.. arguments, configuration]);
+    }
+
     private static string ReadDocumentedConfiguration(string proxy)
     {
         var page = File.ReadAllText(Repository.GetFullPath("docs/guides/proxies.md"));
@@ -143,18 +214,14 @@ public sealed class ProxiesDocPageTests
 
     private static string SubstituteLocalAddresses(
         string configuration,
-        OrdoUpCluster cluster,
+        IEnumerable<string> members,
         int port,
         string certificates
     )
     {
-        foreach (var member in cluster.MemberClients)
+        foreach (var (index, member) in members.Index())
         {
-            configuration = configuration.Replace(
-                $"10.0.0.{member.MemberId}:7410",
-                member.ApiAddress,
-                StringComparison.Ordinal
-            );
+            configuration = configuration.Replace($"10.0.0.{index + 1}:7410", member, StringComparison.Ordinal);
         }
 
         return configuration
