@@ -68,6 +68,8 @@ class FakeMemberHandler(http.server.BaseHTTPRequestHandler):
             status, response = b"401 Unauthorized", {"kind": "rejected", "code": "unauthenticated", "detail": ""}
         if self.server.is_disk_full and self.command == "POST":
             status, response = b"503 Service Unavailable", {"kind": "unavailable", "code": "unavailable", "detail": ""}
+        if "/cluster" not in self.path and self.server.next_responses:
+            status, response = self.server.next_responses.pop(0)
         data = json.dumps(response).encode()
         self.wfile.write(b"HTTP/1.1 %s\r\nContent-Length: %d\r\n\r\n%s" % (status, len(data), data))
 
@@ -90,6 +92,8 @@ class FakeMember(http.server.ThreadingHTTPServer):
         self.address = f"127.0.0.1:{self.server_port}"
         self.cluster: Any = {"id": str(uuid.uuid4()), "members": [], "backend": {"healthy": True}}
         self.result: Any = {"id": 1, "first": 1, "last": 1, "token": 1}
+        self.next_responses: list[tuple[bytes, Any]] = []
+        """The status and the body of the next requests, except for those that read the cluster's status."""
         self.is_disk_full = False
         self.revoked: set[str] = set()
         """The values of the Authorization header that it rejects."""
@@ -278,6 +282,22 @@ class FakeMemberTests(unittest.TestCase):
     def run_script(self, script: str, *arguments: str) -> str:
         command = [sys.executable, "-Wignore", "-c", textwrap.dedent(script), *arguments]
         return subprocess.check_output(command, text=True, timeout=TIMEOUT).strip()
+
+    def test_subscription_outlasts_the_404_of_a_proxy(self) -> None:
+        message = {"offset": 1, "topicId": 1, "data": "first", "publishedAt": "2027-01-04T00:00:00+00:00"}
+        self.member.next_responses = [
+            (b"200 OK", {"messages": [], "nextOffset": 1, "topicId": 1}),
+            (b"404 Not Found", "404 page not found"),
+            (b"404 Not Found", {"status": 404, "code": "invalid", "message": "No route"}),
+            (b"200 OK", {"messages": [message], "nextOffset": 2, "topicId": 1}),
+        ]
+
+        async def read_first() -> bytes:
+            async with AsyncOrdoClient(self.member.address, timeout=TIMEOUT) as client:
+                async with contextlib.aclosing(client.watch("a")) as messages:
+                    return (await anext(messages)).data
+
+        self.assertEqual(b"first", asyncio.run(read_first()))
 
     def test_fence_key_and_session_are_in_the_body(self) -> None:
         bodies = []

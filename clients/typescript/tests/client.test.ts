@@ -116,6 +116,22 @@ test('a rejection after a lost response is final only if the session stored it',
   }
 });
 
+test('a subscription outlasts the 404 of a proxy', async (context) => {
+  const message = { offset: '1', topicId: '1', data: 'first', publishedAt: '2027-01-04T00:00:00Z' };
+  const responses: [number, string][] = [
+    [200, JSON.stringify({ messages: [], nextOffset: '1', topicId: '1' })],
+    [404, '404 page not found'],
+    [404, JSON.stringify({ code: 'invalid', message: 'No route' })],
+    [200, JSON.stringify({ messages: [message], nextOffset: '2', topicId: '1' })],
+  ];
+  await using client = await connectToFake(context, (_, response) => {
+    const [status, body] = responses.shift()!;
+    response.writeHead(status).end(body);
+  });
+  const { value } = await client.watch('a').next();
+  assert.equal(value?.text, 'first');
+});
+
 test('a slow request holds back the window', async (context) => {
   let slow: ServerResponse;
   let count = 0;

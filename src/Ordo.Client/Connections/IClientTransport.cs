@@ -47,6 +47,9 @@ internal interface ITransportConnection : IDisposable
     /// <summary>A number that grows whenever data arrives. Only a transport that supports failover needs it.</summary>
     long ReadCount => 0;
 
+    /// <summary>How many concurrent calls the other end allows. It is known once a response has arrived.</summary>
+    int MaxStreams => int.MaxValue;
+
     /// <summary>Returns a tracker that reports whether the caller's next unary request was actually sent.</summary>
     /// <returns>Null if the connection cannot tell, in which case the request counts as sent.</returns>
     SendTrackingHandler.SendTracker? TrackNextCall();

@@ -7,10 +7,7 @@ namespace Ordo.Client.Connections;
 internal sealed class LongPollInvoker(ReadInvoker invoker, ClientSettings settings)
 #pragma warning restore CA1001
 {
-    /// <summary>
-    /// Half of the concurrent calls that a member allows on one connection. If long polls used all of them, no other
-    /// call or probe could be sent.
-    /// </summary>
+    /// <summary>Half of the concurrent calls that a member allows on one connection.</summary>
     private const int MaxConcurrentPolls = 500;
 
     /// <summary>The longest that one call waits at a member, or in the client for a slot.</summary>

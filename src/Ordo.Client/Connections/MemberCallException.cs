@@ -21,6 +21,9 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     /// <summary>The HTTP/2 error with which a member's TLS port answers a cleartext connection.</summary>
     private const int InadequateSecurity = 0xC;
 
+    /// <summary>Every version of Ordo begins its error for an unknown rpc with this text.</summary>
+    private const string MissingMethodPrefix = "There is no method ";
+
     public MemberCallException(RpcException failure)
         : this(failure.StatusCode, FormatStatus(failure.Status), failure)
     {
@@ -55,6 +58,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     /// <summary>Whether the client has ended the attempt itself, in order to repeat it at another member.</summary>
     public bool WasInterrupted { get; init; }
 
+    /// <summary>
+    /// Whether the attempt timed out after waiting in the client for most of its time. That says nothing about the
+    /// member.
+    /// </summary>
+    public bool WasQueued { get; set; }
+
     public bool IsTimeout => Problem is null && StatusCode == StatusCode.DeadlineExceeded;
 
     /// <summary>
@@ -87,12 +96,20 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 
     /// <summary>Returns the exception for the caller if the member has rejected the request, or null.</summary>
     public OrdoException? ToRejectionOrNull() =>
-        StatusCode == StatusCode.Unimplemented
+        IsMissingMethod(new Status(StatusCode, Message))
             ? new OrdoRejectedException(
                 OrdoErrorCode.Invalid,
                 $"The member that received this call runs a version of Ordo that is too old to support it: {Message}"
             )
             : Problem?.ToRejectionOrNull();
+
+    /// <summary>
+    /// Returns whether a member lacks the rpc. The status code alone does not show that, because gRPC also uses it for
+    /// the HTTP status 404 of a proxy that has lost its route for a moment.
+    /// </summary>
+    private static bool IsMissingMethod(Status status) =>
+        status.StatusCode == StatusCode.Unimplemented
+        && status.Detail.StartsWith(MissingMethodPrefix, StringComparison.Ordinal);
 
     private IEnumerable<Exception> GetInnerExceptions()
     {
@@ -105,6 +122,8 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     private static string FormatStatus(Status status) =>
         status.DebugException?.GetBaseException() switch
         {
+            null when status.StatusCode == StatusCode.Unimplemented && !IsMissingMethod(status) =>
+                $"The response is not from a member. Check the address and the proxy's route. {status.Detail}".Trim(),
             null => status.Detail,
             HttpProtocolException { ErrorCode: InadequateSecurity } =>
                 "This port requires TLS. Put https:// before the address.",

@@ -16,6 +16,8 @@ internal sealed class MemberChannel : IDisposable
     private readonly ITransportConnection _connection;
     private readonly TimeProvider _clock;
     private volatile string? _closeReason;
+    private volatile bool _isClosed;
+    private int _longCallCount;
     private CancellationTokenSource _interruption = new();
 
     /// <param name="addHeaders">Completes the metadata of every call.</param>
@@ -56,11 +58,26 @@ internal sealed class MemberChannel : IDisposable
     /// <inheritdoc cref="ITransportConnection.ReadCount"/>
     public long ReadCount => _connection.ReadCount;
 
+    /// <inheritdoc cref="ITransportConnection.MaxStreams"/>
+    public int MaxStreams => _connection.MaxStreams;
+
+    /// <summary>The long polls and response streams that use this connection.</summary>
+    public int LongCallCount => Volatile.Read(ref _longCallCount);
+
+    public bool IsClosed => _isClosed;
+
+    /// <summary>Null for an extra connection, and if the transport has no limit on streams.</summary>
+    public LongCallRouter? LongCallRouter { get; set; }
+
     /// <summary>Null while the client is still connecting, and if the transport has no other member.</summary>
     public StallDetector? StallDetector { get; set; }
 
     /// <summary>Canceled by the next call of <see cref="Interrupt"/>.</summary>
     public CancellationToken Interrupted => Volatile.Read(ref _interruption).Token;
+
+    public void BeginLongCall() => Interlocked.Increment(ref _longCallCount);
+
+    public void EndLongCall() => Interlocked.Decrement(ref _longCallCount);
 
     /// <summary>Makes one attempt of a unary call. It fails like <see cref="RunAsync"/>.</summary>
     public Task<TReply> CallUnaryAsync<TRequest, TReply>(
@@ -171,6 +188,7 @@ internal sealed class MemberChannel : IDisposable
                 };
             }
 
+            error.WasQueued = wasCanceled && error.IsTimeout && (!wasWritten || sendTracker?.QueueTime > timeout / 2);
             throw wasCanceled && cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(error.Message, error, cancellationToken)
                 : error;
@@ -189,7 +207,9 @@ internal sealed class MemberChannel : IDisposable
     /// <summary>Closes the connection, which aborts its calls.</summary>
     public void Dispose()
     {
+        _isClosed = true;
         StallDetector?.Dispose();
+        LongCallRouter?.Dispose();
         _connection.Dispose();
     }
 

@@ -135,7 +135,13 @@ internal sealed class MemberConnectionManager : IAsyncDisposable
     public void Disconnect(MemberConnection connection, string reason) => _connections.Disconnect(connection, reason);
 
     /// <inheritdoc cref="SilentMemberInquirer.AskAbout"/>
-    public void AskAboutSilentMember(MemberConnection silent) => _inquirer.AskAbout(silent);
+    public void AskAboutSilentMember(MemberConnection silent)
+    {
+        if (!silent.IsExtra)
+        {
+            _inquirer.AskAbout(silent);
+        }
+    }
 
     /// <inheritdoc cref="KnownMembers.GetAddresses"/>
     public List<Uri> GetKnownAddresses() => _members.GetAddresses();

@@ -45,7 +45,7 @@ internal sealed class MemberDialer(
 
         async Task<OpenedConnection> OpenAtAsync(IPEndPoint endPoint, CancellationToken attemptToken)
         {
-            var channel = new MemberChannel(transport.Connect(address, endPoint), settings.Clock, cluster.AddClusterId);
+            var channel = CreateChannel(address, endPoint);
             try
             {
                 var status = await channel
@@ -57,6 +57,8 @@ internal sealed class MemberDialer(
                     MemberId = status.Responder,
                 };
                 channel.StallDetector = createStallDetector(connection);
+                channel.StallDetector.AddResponder(status.Responder);
+                channel.LongCallRouter = new LongCallRouter(connection, () => CreateExtraConnection(address, endPoint));
                 return new OpenedConnection(connection, status);
             }
             catch
@@ -65,5 +67,18 @@ internal sealed class MemberDialer(
                 throw;
             }
         }
+    }
+
+    private MemberChannel CreateChannel(Uri address, IPEndPoint endPoint) =>
+        new(transport.Connect(address, endPoint), settings.Clock, cluster.AddClusterId);
+
+    private MemberConnection CreateExtraConnection(Uri address, IPEndPoint endPoint)
+    {
+        var extra = new MemberConnection(address, CreateChannel(address, endPoint)) { IsExtra = true };
+        extra.Channel.StallDetector = createStallDetector(extra);
+
+        // The detector learns from this probe which member the proxy has chosen.
+        _ = DetachedExecutionContext.RunAsync(extra.Channel.StallDetector.ProbeAsync);
+        return extra;
     }
 }

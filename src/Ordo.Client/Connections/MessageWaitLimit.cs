@@ -2,8 +2,8 @@ namespace Ordo.Client.Connections;
 
 /// <summary>Limits the subscriptions and the calls that wait for messages. It is thread-safe.</summary>
 /// <remarks>
-/// A member allows 1,000 concurrent calls on one connection, and the <see cref="LongPollInvoker"/> uses up to 500. If
-/// waiting calls used the rest, no other call or probe could be sent, and the member would seem to have stalled.
+/// Together with the 500 polls of the <see cref="LongPollInvoker"/>, these calls fit into one connection to a member.
+/// The two limits also bound the number of connections that the <see cref="LongCallRouter"/> opens to a proxy.
 /// </remarks>
 internal sealed class MessageWaitLimit(IClientTransport transport)
 {

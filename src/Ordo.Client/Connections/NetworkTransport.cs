@@ -25,6 +25,7 @@ internal sealed class NetworkConnection : ITransportConnection
     private readonly Lock _lock = new();
     private readonly GrpcChannel _channel;
     private readonly EndPoint? _endPoint;
+    private readonly TimeProvider _clock;
     private Socket? _socket;
     private long _readCount;
     private bool _isDisposed;
@@ -32,6 +33,7 @@ internal sealed class NetworkConnection : ITransportConnection
     public NetworkConnection(Uri address, IPEndPoint? endPoint, ClientSettings settings)
     {
         _endPoint = endPoint;
+        _clock = settings.Clock;
 
         // The handler has no timeouts or pings, because it would not measure them with the client's clock.
         var handler = new SocketsHttpHandler
@@ -40,6 +42,8 @@ internal sealed class NetworkConnection : ITransportConnection
             UseCookies = false,
             AllowAutoRedirect = false,
             ConnectCallback = ConnectSocketOnceAsync,
+            PlaintextStreamFilter = (context, _) =>
+                ValueTask.FromResult<Stream>(new StreamLimitReader(context.PlaintextStream, max => MaxStreams = max)),
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
 
             // With a propagator, the handler would start a trace for every probe and poll.
@@ -68,7 +72,9 @@ internal sealed class NetworkConnection : ITransportConnection
 
     public long ReadCount => Volatile.Read(ref _readCount);
 
-    public SendTrackingHandler.SendTracker? TrackNextCall() => SendTrackingHandler.BeginTracking();
+    public int MaxStreams { get; private set; } = int.MaxValue;
+
+    public SendTrackingHandler.SendTracker? TrackNextCall() => SendTrackingHandler.BeginTracking(_clock);
 
     /// <summary>Closes the connection, even if it is still being established.</summary>
     public void Dispose()

@@ -74,28 +74,12 @@ internal sealed partial class OpenConnections(KnownMembers members, ILogger logg
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
     public void Disconnect(MemberConnection connection, string reason)
     {
-        lock (_lock)
+        var wasOpen = connection.IsExtra ? !connection.Channel.IsClosed : TryRemove(connection, reason);
+        if (wasOpen)
         {
-            var isCurrent = _currentConnection == connection;
-            if (!isCurrent && _otherConnections.GetValueOrDefault(connection.Address) != connection)
-            {
-                return;
-            }
-
-            // The backoff comes first, because a new attempt can start as soon as there is no current connection.
-            members.RecordDisconnect(connection.Address, reason);
-            if (isCurrent)
-            {
-                _currentConnection = null;
-            }
-            else
-            {
-                _otherConnections.Remove(connection.Address);
-            }
+            LogConnectionLost(MemberAddress.Format(connection.Address), reason);
+            connection.Channel.Abort(reason);
         }
-
-        LogConnectionLost(MemberAddress.Format(connection.Address), reason);
-        connection.Channel.Abort(reason);
     }
 
     public void CloseOther(Uri address)
@@ -120,6 +104,31 @@ internal sealed partial class OpenConnections(KnownMembers members, ILogger logg
         }
 
         connections.ForEach(connection => connection?.Channel.Dispose());
+    }
+
+    private bool TryRemove(MemberConnection connection, string reason)
+    {
+        lock (_lock)
+        {
+            var isCurrent = _currentConnection == connection;
+            if (!isCurrent && _otherConnections.GetValueOrDefault(connection.Address) != connection)
+            {
+                return false;
+            }
+
+            // The backoff comes first, because a new attempt can start as soon as there is no current connection.
+            members.RecordDisconnect(connection.Address, reason);
+            if (isCurrent)
+            {
+                _currentConnection = null;
+            }
+            else
+            {
+                _otherConnections.Remove(connection.Address);
+            }
+
+            return true;
+        }
     }
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Disconnected from {Address}: {Reason}")]

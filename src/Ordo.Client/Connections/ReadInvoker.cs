@@ -223,6 +223,8 @@ internal sealed class ReadInvoker(
             var remaining = GetRemainingTime(policy.Deadline);
             var attemptTimeout = remaining < policy.AttemptTimeout ? remaining : policy.AttemptTimeout;
             OrdoClientTelemetry.RecordRetries(wasSent ? 1 : 0);
+            var mustEndLongCall = policy.IsWatch || policy.IsStream;
+            connection = mustEndLongCall ? connection.BeginLongCall() : connection;
             try
             {
                 var waitKind = policy.IsWatch ? WaitKind.Watch : WaitKind.Repeatable;
@@ -230,6 +232,7 @@ internal sealed class ReadInvoker(
                     .Channel.RunAsync(attempt, attemptTimeout, waitKind, cancellationToken)
                     .ConfigureAwait(false);
                 ReportSuccessUnlessLocalRead(connection, policy);
+                mustEndLongCall &= !policy.IsStream;
                 return reply;
             }
             catch (MemberCallException failure) when (failure.ToRejectionOrNull() is not null)
@@ -255,10 +258,24 @@ internal sealed class ReadInvoker(
                     : null;
 
                 // If the caller's own deadline has expired, the member may be healthy and merely had too little time.
-                // The retry needs no delay of its own, because the connection manager backs off.
-                if (!failure.WasInterrupted && !(failure.IsTimeout && attemptTimeout == remaining))
+                var hadLittleTime = failure.WasQueued || (failure.IsTimeout && attemptTimeout == remaining);
+                if (!failure.WasInterrupted && !hadLittleTime)
                 {
                     connections.Disconnect(connection, failure.Message);
+                }
+
+                // The connection manager backs off only before it replaces the main connection.
+                if (connection.IsExtra)
+                {
+                    await DelayBeforeRetryAsync(failure, retryCount++, policy.Deadline, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+            }
+            finally
+            {
+                if (mustEndLongCall)
+                {
+                    connection.Channel.EndLongCall();
                 }
             }
         }

@@ -15,4 +15,10 @@ internal readonly record struct ReadPolicy(TimeSpan Deadline, TimeSpan AttemptTi
 
     /// <summary>Whether the call waits for a change, which a member without a quorum would not see.</summary>
     public bool IsWatch { get; init; }
+
+    /// <summary>
+    /// Whether a successful attempt leaves a response stream open. When that stream ends, the caller must call
+    /// <see cref="MemberChannel.EndLongCall"/>.
+    /// </summary>
+    public bool IsStream { get; init; }
 }

@@ -14,7 +14,7 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
     /// Returns a tracker for the caller's next request. An <see cref="AsyncLocal{T}"/> passes the tracker to this
     /// handler.
     /// </summary>
-    public static SendTracker BeginTracking() => CurrentTracker.Value = new SendTracker();
+    public static SendTracker BeginTracking(TimeProvider clock) => CurrentTracker.Value = new SendTracker(clock);
 
     protected override Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
@@ -29,18 +29,26 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
         return base.SendAsync(request, cancellationToken);
     }
 
-    internal sealed class SendTracker
+    internal sealed class SendTracker(TimeProvider clock)
     {
         private const int SentState = 1;
         private const int CompletedState = 2;
 
+        private readonly long _createdAt = clock.GetTimestamp();
         private int _state;
+
+        /// <summary>How long a sent request had to wait, usually for a free stream of the connection.</summary>
+        public TimeSpan QueueTime { get; private set; }
 
         /// <summary>Returns whether the request was sent, and prevents it from being sent later.</summary>
         public bool Complete() => Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
 
         /// <summary>Marks the request as sent. Returns false if the call has ended and must not be sent.</summary>
-        public bool TryMarkSent() => Interlocked.CompareExchange(ref _state, SentState, comparand: 0) != CompletedState;
+        public bool TryMarkSent()
+        {
+            QueueTime = clock.GetElapsedTime(_createdAt);
+            return Interlocked.CompareExchange(ref _state, SentState, comparand: 0) != CompletedState;
+        }
     }
 
     private sealed class TrackedContent : HttpContent

@@ -44,7 +44,8 @@ internal sealed class ServerStreamInvoker(
         }
     }
 
-    private static async Task<AsyncServerStreamingCall<TReply>> WaitForFirstMessageAsync<TReply>(
+    private static async Task<OpenStream<TReply>> WaitForFirstMessageAsync<TReply>(
+        MemberChannel channel,
         AsyncServerStreamingCall<TReply> call,
         CancellationToken cancellationToken
     )
@@ -52,7 +53,7 @@ internal sealed class ServerStreamInvoker(
         try
         {
             return await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
-                ? call
+                ? new OpenStream<TReply>(channel, call)
                 : throw new RpcException(new Status(StatusCode.Unavailable, "The member sent an empty response."));
         }
         catch
@@ -83,15 +84,14 @@ internal sealed class ServerStreamInvoker(
         invoker.ThrowIfClosed();
         var firstMessageTimeout = isWatch ? Timeout.InfiniteTimeSpan : settings.StallTimeout;
         var laterMessageTimeout = isWatch ? Timeout.InfiniteTimeSpan : settings.CallTimeout;
-        var (channel, call) = await invoker
+        using var stream = await invoker
             .RetryAsync(
-                async (member, token) =>
-                    (member, await WaitForFirstMessageAsync(open(member), token).ConfigureAwait(false)),
-                new ReadPolicy(invoker.DeadlineForNewCall, firstMessageTimeout) { IsWatch = isWatch },
+                (member, token) => WaitForFirstMessageAsync(member, open(member), token),
+                new ReadPolicy(invoker.DeadlineForNewCall, firstMessageTimeout) { IsWatch = isWatch, IsStream = true },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        using var ownedCall = call;
+        var (channel, call) = stream;
         using var abortOnCancellation = cancellationToken.Register(call.Dispose);
         CallAttempt<bool> moveNext = (_, token) => call.ResponseStream.MoveNext(token);
         var hasMessage = true;
@@ -118,6 +118,15 @@ internal sealed class ServerStreamInvoker(
                     ?? connections.PermanentError
                     ?? new OrdoUnavailableException($"The response was interrupted. {failure.Message}", failure);
             }
+        }
+    }
+
+    private sealed record OpenStream<TReply>(MemberChannel Channel, AsyncServerStreamingCall<TReply> Call) : IDisposable
+    {
+        public void Dispose()
+        {
+            Call.Dispose();
+            Channel.EndLongCall();
         }
     }
 }

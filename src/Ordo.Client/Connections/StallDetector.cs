@@ -29,6 +29,9 @@ internal sealed class StallDetector : IDisposable
     private readonly int _maxSilentChecksDuringUpload;
     private readonly ITimer _timer;
     private readonly Lock _lock = new();
+
+    /// <summary>The members that have answered on this connection. Behind a proxy, there can be several.</summary>
+    private readonly HashSet<uint> _responders = [];
     private bool _isRunning;
     private bool _isProbing;
     private int _waitCount;
@@ -105,6 +108,41 @@ internal sealed class StallDetector : IDisposable
 
     public void EndUpload() => Interlocked.Decrement(ref _uploadCount);
 
+    public void AddResponder(uint memberId)
+    {
+        lock (_lock)
+        {
+            _responders.Add(memberId);
+        }
+    }
+
+    /// <summary>Asks for the cluster status, and reports a stall if it shows that watches would wait in vain.</summary>
+    public async Task ProbeAsync()
+    {
+        var status = await _probe().ConfigureAwait(false);
+        string? reason;
+        lock (_lock)
+        {
+            _isProbing = false;
+
+            // Both conditions are needed. The etcd backend has no leader, and a full disk also makes Raft unhealthy.
+            _probesWithoutQuorum = status is { Leader: 0, Backend.Healthy: false } ? _probesWithoutQuorum + 1 : 0;
+            if (status is null)
+            {
+                return;
+            }
+
+            // Only a watch is a reason to leave. For a write, the member's error is better than an unknown outcome.
+            _responders.Add(status.Responder);
+            reason = HasWatches ? FindReasonToLeave(status) : null;
+        }
+
+        if (reason is not null)
+        {
+            _onStall(reason);
+        }
+    }
+
     public void Dispose() => _timer.Dispose();
 
     private void Check()
@@ -156,24 +194,17 @@ internal sealed class StallDetector : IDisposable
         _timer.Change(_checkInterval, Timeout.InfiniteTimeSpan);
     }
 
-    private async Task ProbeAsync()
+    private string? FindReasonToLeave(Cluster status)
     {
-        var status = await _probe().ConfigureAwait(false);
-        bool shouldLeave;
-        lock (_lock)
+        if (_probesWithoutQuorum >= MaxProbesWithoutQuorum)
         {
-            _isProbing = false;
-
-            // Both conditions are needed. The etcd backend has no leader, and a full disk also makes Raft unhealthy.
-            _probesWithoutQuorum = status is { Leader: 0, Backend.Healthy: false } ? _probesWithoutQuorum + 1 : 0;
-
-            // Only a watch is a reason to leave. For a write, the member's error is better than an unknown outcome.
-            shouldLeave = HasWatches && _probesWithoutQuorum >= MaxProbesWithoutQuorum;
+            return status.Backend.Detail;
         }
 
-        if (shouldLeave)
-        {
-            _onStall(status!.Backend.Detail);
-        }
+        // A proxy sends the probes to another member if a machine dies, but may leave the watches waiting there.
+        var hasLostMember = _responders.Any(id =>
+            id != status.Responder && SilentMemberRule.HasClusterLeft(id, status)
+        );
+        return hasLostMember ? "The cluster has lost a member that has served this connection through a proxy." : null;
     }
 }

@@ -223,7 +223,7 @@ internal sealed partial class WriteMachine<TConnection>
     {
         // If the write had little time left, its timeout says nothing about the member.
         var hadLittleTime = call.Batch.Deadline - call.SentAt <= GetStallTimeout(call.Batch.RequestBytes);
-        if (!IsClosed && !failure.WasInterrupted && !(failure.IsTimeout && hadLittleTime))
+        if (!IsClosed && !failure.WasInterrupted && !failure.WasQueued && !(failure.IsTimeout && hadLittleTime))
         {
             _effects.FailedConnections.Add((call.Connection, failure.Message));
         }

@@ -103,6 +103,32 @@ public sealed class StallDetectorTests : IDisposable
         Assert.Equal(isLeft, _isStalled);
     }
 
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void Proxy_that_has_moved_to_another_member_is_left_only_if_a_watch_may_wait_at_a_lost_one(
+        bool isWatch,
+        bool isFirstMemberLost,
+        bool isLeft
+    )
+    {
+        var role = isFirstMemberLost ? Protocol.V1.MemberRole.Unreachable : Protocol.V1.MemberRole.Follower;
+        _status = new Cluster
+        {
+            Responder = 2,
+            Backend = new Backend { Healthy = true },
+            Members =
+            {
+                new Member { Id = 1, Role = role },
+            },
+        };
+        _detector.AddResponder(1);
+        _detector.BeginWait(isWatch);
+        RunChecks(StallDetector.ChecksPerProbe);
+        Assert.Equal(isLeft, _isStalled);
+    }
+
     public void Dispose() => _detector.Dispose();
 
     private Task<Cluster?> ProbeAsync()

@@ -89,7 +89,7 @@ public sealed class WriteOutcomeTests
         {
             "unsent" => new(StatusCode.Unavailable, result) { WasRequestSent = false },
             "lost" => new(StatusCode.Unavailable, result),
-            "unimplemented" => new(StatusCode.Unimplemented, result),
+            "unimplemented" => new(StatusCode.Unimplemented, "There is no method Next."),
             _ when ErrorTable.TryParse(result, out var code) => new(FakeCluster.CreateRpcException(code)),
             _ => throw new ArgumentOutOfRangeException(nameof(result)),
         };

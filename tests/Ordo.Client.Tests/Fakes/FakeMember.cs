@@ -71,6 +71,12 @@ internal sealed class FakeMember : IAsyncDisposable
     /// </summary>
     public Func<RequestItem, ResponseItem?> NextIdReplyOverride { get; set; } = _ => null;
 
+    /// <summary>Receives the method name of each call. Returns the error of a proxy, or null to go on.</summary>
+    public Func<string, HttpStatusCode?> HttpErrorSelector { get; set; } = _ => null;
+
+    /// <summary>The concurrent calls that one connection allows, from the next start of the server on.</summary>
+    public int MaxStreams { get; set; } = 100;
+
     /// <summary>Delays a unary call until the returned task completes.</summary>
     public Func<string, Task> BeforeUnaryCallHook { get; set; } = _ => Task.CompletedTask;
 
@@ -125,6 +131,7 @@ internal sealed class FakeMember : IAsyncDisposable
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => DisableTimeouts(kestrel.Limits));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreams);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, Port, listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
@@ -148,7 +155,14 @@ internal sealed class FakeMember : IAsyncDisposable
         app.Use(
             (http, next) =>
             {
-                ReceivedCalls.Enqueue((http.Request.Path.Value!.Split('/')[^1], http.Request.Headers.TraceParent));
+                var method = http.Request.Path.Value!.Split('/')[^1];
+                ReceivedCalls.Enqueue((method, http.Request.Headers.TraceParent));
+                if (HttpErrorSelector(method) is { } status)
+                {
+                    http.Response.StatusCode = (int)status;
+                    return Task.CompletedTask;
+                }
+
                 return next(http);
             }
         );

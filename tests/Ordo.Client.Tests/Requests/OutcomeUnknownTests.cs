@@ -78,7 +78,7 @@ public sealed class OutcomeUnknownTests
     internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(OrdoErrorCode? code)
     {
         var rejection = code is null
-            ? new RpcException(new Status(StatusCode.Unimplemented, "The member is too old."))
+            ? new RpcException(new Status(StatusCode.Unimplemented, "There is no method CreateSequence."))
             : FakeCluster.CreateRpcException(code.Value);
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;

@@ -103,9 +103,12 @@ public abstract class WriteMachineFixture
             return;
         }
 
-        var failure = scripted is "lost" or "unsent"
-            ? Broken(wasSent: scripted == "lost")
-            : new MemberCallException(ToProblem(scripted).ToRpcException());
+        MemberCallException failure = scripted switch
+        {
+            "lost" or "unsent" => Broken(wasSent: scripted == "lost"),
+            "queued" => new(StatusCode.DeadlineExceeded, "Timed out.") { WasRequestSent = false, WasQueued = true },
+            _ => new(ToProblem(scripted).ToRpcException()),
+        };
         Machine.OnCallFailed(call, failure, Now);
     }
 

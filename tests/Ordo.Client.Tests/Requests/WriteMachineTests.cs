@@ -227,6 +227,13 @@ public sealed class WriteMachineTests : WriteMachineFixture
     }
 
     [Fact]
+    public void Write_that_has_waited_too_long_for_a_stream_is_sent_again_to_the_same_member()
+    {
+        Assert.Equal("ok", Run(new UpdateNodeRequest(), "queued ok"));
+        Assert.Empty(LeftMembers);
+    }
+
+    [Fact]
     public void Client_changes_members_ever_more_slowly_while_none_can_write()
     {
         Run(new NextRequest(), "unavailable");

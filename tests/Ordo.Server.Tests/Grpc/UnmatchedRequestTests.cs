@@ -1,6 +1,7 @@
 using System.Net;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Ordo.Client.Connections;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
@@ -25,10 +26,9 @@ public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClas
                 default,
                 ""
             );
-        Assert.Equal(
-            StatusCode.Unimplemented,
-            (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode
-        );
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+        Assert.Equal(StatusCode.Unimplemented, failure.StatusCode);
+        Assert.Contains("too old", new MemberCallException(failure).ToRejectionOrNull()?.Message, StringComparison.Ordinal);
     }
 
     [Theory]
