@@ -345,7 +345,10 @@ internal sealed partial class EtcdConnection : IDisposable
             var hasRecovered = _health.Clear(EtcdProblem.Unreachable);
 
             // etcd may allow this call but reject others. Those would have been retried and rejected again by now.
-            if (_lastRejectedAt != NoOutage && _clock.GetElapsedTime(_lastRejectedAt) > RejectionRetryDelay + CallTimeout)
+            if (
+                _lastRejectedAt != NoOutage
+                && _clock.GetElapsedTime(_lastRejectedAt) > RejectionRetryDelay + CallTimeout
+            )
             {
                 _lastRejectedAt = NoOutage;
                 hasRecovered |= _health.Clear(EtcdProblem.CallsRejected);

@@ -28,7 +28,11 @@ public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClas
             );
         var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
         Assert.Equal(StatusCode.Unimplemented, failure.StatusCode);
-        Assert.Contains("too old", new MemberCallException(failure).ToRejectionOrNull()?.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "too old",
+            new MemberCallException(failure).ToRejectionOrNull()?.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
