@@ -454,7 +454,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         } while (await timer.WaitForNextTickAsync(_stopSource.Token));
     }
 
-    /// <summary>Without etcd's status, only the calls of the maintenance show whether etcd is full.</summary>
+    /// <summary>Without etcd's status, only a rejected call shows that etcd is full.</summary>
+    /// <remarks>A member whose maintenance writes nothing may first learn of it from its next batch.</remarks>
     private async Task RunMaintenanceAndCheckSpaceAsync()
     {
         try

@@ -54,6 +54,12 @@ internal sealed record EtcdError(EtcdErrorTreatment Treatment, string Advice)
 
     private static readonly EtcdError Timeout = Outage with { Treatment = EtcdErrorTreatment.LeaveServer };
 
+    /// <summary><see cref="EtcdLogReader"/> also reports this, if the log changes while it is being read.</summary>
+    private static readonly EtcdError MissingRevision = new(
+        EtcdErrorTreatment.ReadAgain,
+        "Let etcd keep a few minutes of history (--auto-compaction-retention)."
+    );
+
     private static readonly EtcdError WrongServer = new(
         EtcdErrorTreatment.ReportAndRetry,
         "The server does not offer the etcd API. Set etcd:servers to addresses with the client ports of etcd (2379 by "
@@ -114,10 +120,7 @@ internal sealed record EtcdError(EtcdErrorTreatment Treatment, string Advice)
             )
         ),
         (["mvcc: database space exceeded"], new(EtcdErrorTreatment.WaitForSpace, QuotaExceededMessage)),
-        (
-            ["mvcc: required revision"],
-            new(EtcdErrorTreatment.ReadAgain, "Let etcd keep a few minutes of history (--auto-compaction-retention).")
-        ),
+        (["mvcc: required revision"], MissingRevision),
         (
             ["requested lease not found"],
             new(EtcdErrorTreatment.ReplaceLease, "Check that no other application revokes Ordo's leases.")
@@ -166,6 +169,7 @@ internal sealed record EtcdError(EtcdErrorTreatment Treatment, string Advice)
         {
             StatusCode.DeadlineExceeded or StatusCode.Cancelled => Timeout,
             StatusCode.Unavailable or StatusCode.Unknown or StatusCode.Internal or StatusCode.Aborted => Outage,
+            StatusCode.OutOfRange => MissingRevision,
             StatusCode.Unimplemented => WrongServer,
             _ => Unknown,
         };

@@ -42,6 +42,7 @@ public sealed class EtcdErrorTests
     [InlineData(ResourceExhausted, "etcdserver: mvcc: database space exceeded", WaitForSpace, "alarm disarm")]
     [InlineData(OutOfRange, "etcdserver: mvcc: required revision has been compacted", ReadAgain, "history")]
     [InlineData(OutOfRange, "etcdserver: mvcc: required revision is a future revision", ReadAgain, "history")]
+    [InlineData(OutOfRange, "The log changed while it was being read.", ReadAgain, "history")]
     [InlineData(NotFound, "etcdserver: requested lease not found", ReplaceLease, "revokes")]
     [InlineData(InvalidArgument, "etcdserver: request is too large", Fail, "--max-request-bytes")]
     [InlineData(ResourceExhausted, "grpc: received message larger than max (9 vs. 8)", Fail, "--max-request-bytes")]
@@ -70,7 +71,6 @@ public sealed class EtcdErrorTests
     [InlineData(FailedPrecondition)]
     [InlineData(InvalidArgument)]
     [InlineData(NotFound)]
-    [InlineData(OutOfRange)]
     [InlineData(ResourceExhausted)]
     public void Unknown_error_is_quoted_and_retried_without_a_guess_about_its_cause(StatusCode code)
     {
