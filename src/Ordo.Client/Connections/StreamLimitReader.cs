@@ -14,7 +14,7 @@ internal sealed class StreamLimitReader(Stream inner, Action<int> onLimit) : Str
     private const int SettingBytes = 6;
     private const ushort MaxConcurrentStreamsSetting = 3;
 
-    /// <summary>This is room for 32 settings. Servers send about five.</summary>
+    /// <summary>This is enough for 32 settings. Servers send about five.</summary>
     private const int MaxFrameBytes = FrameHeaderBytes + (32 * SettingBytes);
 
     /// <summary>The bytes that have arrived, or null once the first frame is complete.</summary>

@@ -71,7 +71,7 @@ internal sealed class FakeMember : IAsyncDisposable
     /// </summary>
     public Func<RequestItem, ResponseItem?> NextIdReplyOverride { get; set; } = _ => null;
 
-    /// <summary>Receives the method name of each call. Returns the error of a proxy, or null to go on.</summary>
+    /// <summary>Receives the method name of each call. Returns the error of a proxy, or null for none.</summary>
     public Func<string, HttpStatusCode?> HttpErrorSelector { get; set; } = _ => null;
 
     /// <summary>The concurrent calls that one connection allows, from the next start of the server on.</summary>

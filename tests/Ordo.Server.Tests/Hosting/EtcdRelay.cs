@@ -73,7 +73,7 @@ internal sealed class EtcdRelay : IAsyncDisposable
         }
     }
 
-    /// <summary>Unlike <see cref="StreamContent"/>, this lets the response begin before the request has ended.</summary>
+    /// <summary>Unlike <see cref="StreamContent"/>, this lets the response begin before the request ends.</summary>
     private sealed class DuplexContent(Stream source) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
