@@ -70,59 +70,82 @@ jobs:
           fi
           "$name/ordo" demo
 
-  container-image:
+  # One job publishes everything, so that no step publishes before all three credentials have been tried.
+  publish:
     needs: [all-tests, smoke-test]
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 40 # The key from nuget.org expires after an hour.
     permissions:
+      contents: write
+      id-token: write
       packages: write
+    env:
+      GH_REPO: ${{ github.repository }}
     steps:
       - uses: actions/download-artifact@v5
         with:
           name: release
+          path: release
+      - run: sha256sum --check --strict SHA256SUMS
+        working-directory: release
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
       - uses: docker/setup-qemu-action@v3
+      - name: Build the image for amd64 and arm64
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:$version
+          echo "IMAGE=$image" >> "$GITHUB_ENV"
+          for architecture in amd64 arm64; do
+            name=ordo-$version-linux-${architecture/amd64/x64}
+            tar -xzf "release/$name.tar.gz"
+            docker build --pull --platform "linux/$architecture" --tag "$image-$architecture" \
+              --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$name"
+          done
+          docker run --rm "$image-amd64" --version
+
+      - name: Get a key from nuget.org through trusted publishing
+        id: nuget
+        uses: NuGet/login@v1
+        with:
+          user: ${{ secrets.NUGET_USER }}
       - uses: docker/login-action@v3
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - name: Build and push the image for amd64 and arm64
-        run: |
-          version=${GITHUB_REF_NAME#v}
-          image=ghcr.io/${GITHUB_REPOSITORY,,}:$version
-          for architecture in amd64 arm64; do
-            name=ordo-$version-linux-${architecture/amd64/x64}
-            tar -xzf "$name.tar.gz"
-            docker build --pull --platform "linux/$architecture" --tag "$image-$architecture" \
-              --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$name"
-          done
-          docker run --rm "$image-amd64" --version
-          docker push "$image-amd64"
-          docker push "$image-arm64"
-          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-
-  # A version on nuget.org cannot be replaced, so the packages are pushed after everything has been built.
-  packages-and-archives:
-    needs: container-image
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    permissions:
-      contents: write
-    steps:
-      - uses: actions/download-artifact@v5
-        with:
-          name: release
-      - uses: actions/setup-dotnet@v5
-        with:
-          dotnet-version: 10.0.x
-      - run: sha256sum --check --strict SHA256SUMS
-      - name: Push the packages and their symbols
-        env:
-          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
-        run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
-      - name: Create the GitHub release
+      # A login also succeeds without the permission to push. An upload that is never finished publishes nothing.
+      - name: Check that the image may be pushed
         env:
           GH_TOKEN: ${{ github.token }}
-          GH_REPO: ${{ github.repository }}
+        run: |
+          name=${GITHUB_REPOSITORY,,}
+          token=$(curl -fsS --user "$GITHUB_ACTOR:$GH_TOKEN" \
+            "https://ghcr.io/token?service=ghcr.io&scope=repository:$name:pull,push" | jq -er .token)
+          curl -fsS --oauth2-bearer "$token" --data '' "https://ghcr.io/v2/$name/blobs/uploads/"
+      # A repeated run finds the draft of the earlier one.
+      - name: Upload the files to a draft of the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
           PRERELEASE: ${{ contains(github.ref_name, '-') }}
-        run: gh release create "$GITHUB_REF_NAME" ./* --verify-tag --generate-notes --prerelease="$PRERELEASE"
+        run: |
+          gh release view "$GITHUB_REF_NAME" > /dev/null ||
+            gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes --prerelease="$PRERELEASE"
+          gh release upload "$GITHUB_REF_NAME" release/* --clobber
+
+      # The packages go first, because only a push shows whether the account owns their IDs.
+      - name: Push the packages and their symbols
+        env:
+          NUGET_API_KEY: ${{ steps.nuget.outputs.NUGET_API_KEY }}
+        run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+        working-directory: release
+      - name: Push the image
+        run: |
+          docker push "$IMAGE-amd64"
+          docker push "$IMAGE-arm64"
+          docker buildx imagetools create --tag "$IMAGE" "$IMAGE-amd64" "$IMAGE-arm64"
+      - name: Publish the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release edit "$GITHUB_REF_NAME" --draft=false
