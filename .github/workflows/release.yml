@@ -134,11 +134,13 @@ jobs:
             gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes --prerelease="$PRERELEASE"
           gh release upload "$GITHUB_REF_NAME" release/* --clobber
 
-      # The packages go first, because only a push shows whether the account owns their IDs.
+      # The packages go first, because only a push shows whether the account owns their IDs. --skip-duplicate would
+      # also hide the refusal of a reserved ID, so only a repeated run passes it.
       - name: Push the packages and their symbols
         env:
           NUGET_API_KEY: ${{ steps.nuget.outputs.NUGET_API_KEY }}
-        run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+          SKIP: ${{ github.run_attempt > 1 && '--skip-duplicate' || '' }}
+        run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" ${SKIP:+"$SKIP"}
         working-directory: release
       - name: Push the image
         run: |
