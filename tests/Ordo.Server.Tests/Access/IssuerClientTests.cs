@@ -79,6 +79,59 @@ public sealed class IssuerClientTests : IDisposable
         Assert.Contains("has sent the token", await GetFailureAsync(issuer, path), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, null, 0, 0, null)]
+    [InlineData(401, 403, 1, 1, null)]
+    [InlineData(403, null, 1, 0, null)]
+    [InlineData(null, 403, 0, 0, "Make the keys public.")]
+    [InlineData(400, 403, 0, 0, "status 400.")]
+    [InlineData(302, 403, 0, 0, "status 302.")]
+    public async Task Token_goes_only_to_a_denying_issuer_and_to_the_denying_key_server_that_it_names(
+        int? issuerStatus,
+        int? keyServerStatus,
+        int issuerTokenCount,
+        int keyServerTokenCount,
+        string? failure
+    )
+    {
+        await using var issuer = await TestIssuer.StartAsync(TimeProvider.System);
+        await using var keyServer = await TestIssuer.StartAsync(TimeProvider.System);
+        issuer.OtherServerUrl = keyServer.Url;
+        issuer.Denial = issuerStatus is null ? null : (issuerStatus.Value, "");
+        keyServer.Denial = keyServerStatus is null ? null : (keyServerStatus.Value, "");
+        File.WriteAllText(_folder["token"], issuer.Sign());
+
+        if (failure is null)
+        {
+            Assert.Single(await new IssuerClient("", _folder["token"]).FetchKeysAsync(issuer.Url));
+        }
+        else
+        {
+            Assert.EndsWith(failure, await GetFailureAsync(issuer, _folder["token"]), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(issuerTokenCount, issuer.PathsWithToken.Count);
+        Assert.Equal(keyServerTokenCount, keyServer.PathsWithToken.Count);
+    }
+
+    [Fact]
+    public async Task Token_goes_neither_to_a_bucket_that_denies_access_nor_after_a_redirect()
+    {
+        await using var issuer = await TestIssuer.StartAsync(TimeProvider.System);
+        await using var other = await TestIssuer.StartAsync(TimeProvider.System);
+        File.WriteAllText(_folder["token"], issuer.Sign());
+
+        issuer.Denial = (403, """<?xml version="1.0"?><Error><Code>AccessDenied</Code></Error>""");
+        Assert.EndsWith("status 403.", await GetFailureAsync(issuer, _folder["token"]), StringComparison.Ordinal);
+        Assert.Empty(issuer.PathsWithToken);
+
+        issuer.Denial = (401, "");
+        issuer.StatusCode = 307;
+        issuer.OtherServerUrl = other.Url;
+        Assert.Contains("status 307.", await GetFailureAsync(issuer, _folder["token"]), StringComparison.Ordinal);
+        Assert.Equal(0, other.RequestCount);
+    }
+
     [Fact]
     public async Task Private_CA_is_trusted_only_if_it_is_configured()
     {

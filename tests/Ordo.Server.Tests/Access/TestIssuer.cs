@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -35,6 +36,15 @@ internal sealed class TestIssuer(TimeProvider clock) : IAsyncDisposable
 
     /// <summary>A document that the issuer serves instead of its key set, or null.</summary>
     public string? KeySet { get; set; }
+
+    /// <summary>The response to a request without a token, or null to serve such a request.</summary>
+    public (int Status, string Body)? Denial { get; set; }
+
+    /// <summary>The server that the discovery document and every redirect point to, if it is another one.</summary>
+    public string? OtherServerUrl { get; set; }
+
+    /// <summary>The paths of the requests that had a token.</summary>
+    public ConcurrentQueue<string> PathsWithToken { get; } = new();
 
     public int RequestCount => Volatile.Read(ref _requestCount);
 
@@ -90,13 +100,25 @@ internal sealed class TestIssuer(TimeProvider clock) : IAsyncDisposable
         Interlocked.Increment(ref _requestCount);
         LastUserAgent = context.Request.Headers.UserAgent;
         await Delay;
+        context.Response.Headers.Location = OtherServerUrl;
+        if (context.Request.Headers.Authorization.Count > 0)
+        {
+            PathsWithToken.Enqueue($"{context.Request.Path}");
+        }
+        else if (Denial is { } denial)
+        {
+            context.Response.StatusCode = denial.Status;
+            await context.Response.WriteAsync(denial.Body);
+            return;
+        }
+
         context.Response.StatusCode = StatusCode;
         var point = Key.ECDsa.ExportParameters(includePrivateParameters: false).Q;
         var (x, y) = (Base64UrlEncoder.Encode(point.X), Base64UrlEncoder.Encode(point.Y));
         await context.Response.WriteAsync(
             context.Request.Path == "/keys"
                 ? KeySet ?? $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{Key.KeyId}}","x":"{{x}}","y":"{{y}}"}]}"""
-                : $$"""{"issuer":"{{Url}}","jwks_uri":"{{Url}}/keys"}"""
+                : $$"""{"issuer":"{{Url}}","jwks_uri":"{{OtherServerUrl ?? Url}}/keys"}"""
         );
     }
 }

@@ -11,7 +11,10 @@ using Ordo.Server.Options;
 namespace Ordo.Server.Access;
 
 /// <summary>Fetches the signing keys of an issuer, as OpenID Connect Discovery 1.0 describes.</summary>
-/// <remarks>Each fetch reads both files again, so they can be replaced while the member runs.</remarks>
+/// <remarks>
+/// Each fetch reads both files again, so they can be replaced while the member runs. Whoever gets the token can
+/// impersonate this member. Each request is therefore sent without it first, and no redirect is followed.
+/// </remarks>
 /// <param name="caPath">A file with additional CAs, or empty.</param>
 /// <param name="tokenPath">A file with a JWT for an issuer that requires one, such as Kubernetes, or empty.</param>
 internal sealed class IssuerClient(string caPath, string tokenPath)
@@ -34,11 +37,28 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
     /// <exception cref="IOException">The fetch has failed. The message names the address and the reason.</exception>
     public async Task<ICollection<SecurityKey>> FetchKeysAsync(string issuer)
     {
-        var token = await ReadTokenAsync(issuer);
         var discoveryUrl = new Uri($"{issuer.TrimEnd('/')}/.well-known/openid-configuration");
-        var keysUrl = await FetchAsync(discoveryUrl, token, json => ParseKeysUrl(json, issuer));
-        return await FetchAsync(keysUrl, token, ParseKeys);
+        var (keysUrl, issuerHasToken) = await FetchAsync(
+            discoveryUrl,
+            issuer,
+            maySendToken: true,
+            json => ParseKeysUrl(json, issuer)
+        );
+
+        // Kubernetes serves its keys under another name than the issuer's, and requires the token for both documents.
+        // A public document must not be able to direct the token to another server.
+        var isSameServer = keysUrl.GetLeftPart(UriPartial.Authority) == discoveryUrl.GetLeftPart(UriPartial.Authority);
+        var (keys, _) = await FetchAsync(keysUrl, issuer, maySendToken: isSameServer || issuerHasToken, ParseKeys);
+        return keys;
     }
+
+    /// <remarks>
+    /// S3 and similar stores answer 403 for an object that is private or missing, with an XML document that has this
+    /// element. They never accept the token.
+    /// </remarks>
+    private static async Task<bool> RequiresTokenAsync(HttpResponseMessage response) =>
+        response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+        && (await response.Content.ReadAsByteArrayAsync()).AsSpan().IndexOf("<Error>"u8) < 0;
 
     private static Uri ParseKeysUrl(string discoveryDocument, string issuer)
     {
@@ -83,7 +103,12 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
         key is ECDsaSecurityKey or AsymmetricSecurityKey { KeySize: >= 2048 } && key.CanComputeJwkThumbprint();
 
     /// <summary>Downloads and parses one document, and adds its address to any failure.</summary>
-    private async Task<T> FetchAsync<T>(Uri url, string? token, Func<string, T> parse)
+    private async Task<(T Document, bool HasSentToken)> FetchAsync<T>(
+        Uri url,
+        string issuer,
+        bool maySendToken,
+        Func<string, T> parse
+    )
     {
         // Only a loopback address may use plain HTTP. A proxy that got such a request could answer with its own keys.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !url.IsLoopback };
@@ -96,33 +121,54 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
 
         // Common firewall rules reject a request without a user agent.
         http.DefaultRequestHeaders.UserAgent.Add(new("Ordo", ProductVersion.InformationalVersion));
-        http.DefaultRequestHeaders.Authorization = token is null ? null : new("Bearer", token);
+        var tokenNote = "";
         try
         {
-            return parse(await http.GetStringAsync(url));
+            using var response = await http.GetAsync(url);
+            string? token = null;
+            if (await RequiresTokenAsync(response))
+            {
+                token = maySendToken ? await ReadTokenAsync(issuer) : null;
+                tokenNote = DescribeToken(maySendToken, hasSentToken: token is not null);
+            }
+
+            if (token is null)
+            {
+                return (await ParseAsync(response), HasSentToken: false);
+            }
+
+            http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+            using var secondResponse = await http.GetAsync(url);
+            return (await ParseAsync(secondResponse), HasSentToken: true);
         }
         catch (Exception failure)
         {
-            throw new IOException($"GET {url.AbsoluteUri} failed. {Describe(failure, token is not null)}", failure);
+            throw new IOException($"GET {url.AbsoluteUri} failed. {Describe(failure)} {tokenNote}".TrimEnd(), failure);
         }
+
+        async Task<T> ParseAsync(HttpResponseMessage message) =>
+            parse(await message.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
     }
 
-    /// <summary>Explains a failure. It names a setting only if that setting can help.</summary>
-    private string Describe(Exception failure, bool hasSentToken) =>
+    private static string Describe(Exception failure) =>
         failure switch
         {
             HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
                 "The name of the host or its proxy cannot be resolved.",
             HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } => failure.Message,
-            HttpRequestException { StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } denial =>
-                $"The response has the status {(int)denial.StatusCode}. {DescribeToken(hasSentToken)}",
             HttpRequestException { StatusCode: { } status } => $"The response has the status {(int)status}.",
             OperationCanceledException => $"There was no response within {RequestTimeout.TotalSeconds} seconds.",
             _ => $"{failure.GetBaseException().Message.TrimEnd('.')}.",
         };
 
-    private string DescribeToken(bool hasSentToken)
+    /// <summary>Explains a denial. It names a setting only if that setting can help.</summary>
+    private string DescribeToken(bool maySendToken, bool hasSentToken)
     {
+        if (!maySendToken)
+        {
+            return "The member sends no token to another server than a public issuer's own. Make the keys public.";
+        }
+
         if (hasSentToken)
         {
             return $"The member has sent the token in {SettingKeys.IssuerTokenFile}.";
