@@ -1,3 +1,5 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -41,6 +43,26 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
                     _ => db.Database.ExecuteSqlRawAsync("COMMIT", token),
                 }
             );
+        }
+    }
+
+    [Fact]
+    public async Task End_of_the_transaction_is_noticed_if_releasing_a_savepoint_does_nothing()
+    {
+        var application = CreateApplication(
+            numbering => numbering.For<Invoice>().OnNumbered(EndAsync),
+            configureOptions: options => options.AddInterceptors(new ReleaseSuppressor())
+        );
+
+        var invoice = await application.SaveAsync(new Invoice());
+
+        Assert.Empty(await ReadNotesAsync());
+        await AssertStatusAsync(invoice, NumberState.Pending, "end the transaction");
+
+        static async Task EndAsync(Invoice numbered, Billing db, CancellationToken token)
+        {
+            await db.Database.CurrentTransaction!.GetDbTransaction().RollbackAsync(token);
+            await AddNoteAsync(numbered, db, token);
         }
     }
 
@@ -92,6 +114,17 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
         await application.SaveAsync(new Invoice { Customer = new string('x', 100) });
 
         Assert.Equal(["Ada/1", null], await Sequence.ListEntriesAsync().Select(entry => entry.Reference).ToListAsync());
+    }
+
+    /// <summary>Imitates the provider for SQL Server, which has no statement that releases a savepoint.</summary>
+    private sealed class ReleaseSuppressor : DbTransactionInterceptor
+    {
+        public override ValueTask<InterceptionResult> ReleasingSavepointAsync(
+            DbTransaction transaction,
+            TransactionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default
+        ) => new(InterceptionResult.Suppress());
     }
 }
 

@@ -227,11 +227,13 @@ internal sealed class DocumentStore : IAsyncDisposable
         Context.Database.AutoSavepointsEnabled = true;
 
         // The callback can end the transaction without EF Core, for example with SQL. It can also catch an SQL error,
-        // after which PostgreSQL silently turns the commit into a rollback. In both cases, the release of this
-        // savepoint fails, and nothing more is written.
+        // after which PostgreSQL silently turns the commit into a rollback. The clients of PostgreSQL, SQLite and
+        // MariaDB do not show that to the guard, but the release of this savepoint then fails. On SQL Server, a release
+        // does nothing, and the guard notices the end.
         var transaction = Context.Database.CurrentTransaction!;
         await transaction.CreateSavepointAsync(CallbackSavepoint, cancellationToken).ConfigureAwait(false);
         await callback().ConfigureAwait(false);
+        Context.GetService<TransactionGuard>().ThrowIfTransactionHasEnded(Context);
         try
         {
             await transaction.ReleaseSavepointAsync(CallbackSavepoint, cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -21,10 +22,14 @@ internal sealed class TransactionGuard : SaveChangesInterceptor, IDbTransactionI
             cause
         );
 
-    /// <summary>Nothing intercepts the disposal of a transaction, so look for it before each write.</summary>
+    /// <summary>Looks for an end of the transaction that nothing intercepts, such as its disposal.</summary>
+    /// <remarks>
+    /// An ADO.NET transaction has no connection once it has ended. SQL Server reports every end to its client, also one
+    /// that an SQL statement or an error has caused. Later commands would each commit on their own.
+    /// </remarks>
     public void ThrowIfTransactionHasEnded(DbContext context)
     {
-        if (IsActive && context.Database.CurrentTransaction is null)
+        if (IsActive && context.Database.CurrentTransaction?.GetDbTransaction().Connection is null)
         {
             throw CreateError();
         }
