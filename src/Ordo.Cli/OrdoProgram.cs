@@ -71,9 +71,13 @@ internal static class OrdoProgram
         var commands = CommandCatalog.Create(extraCommands);
         var name = FindCommandName(args) ?? "";
         var invoked = commands.Find(command => command.Name == name || command.Alias == name);
-        if (invoked is { Name: "lock" } && args.Contains("--"))
+        if (
+            invoked is { Name: "lock" }
+            && args.SkipWhile(arg => arg != "--").ToArray() is [_] or [_, not ['-', ..], ..]
+        )
         {
-            // Without the subcommands, a lock can have any name, even "list".
+            // Without the subcommands, a lock can have any name, even "list". No program starts with '-', so such a
+            // word is the name of a lock, as in "lock get -- -x".
             invoked = invoked with { Create = LockRunCommand.Create };
         }
 

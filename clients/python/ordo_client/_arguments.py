@@ -36,10 +36,7 @@ class TextCheck:
         return None if value is None else self(argument, value)
 
 
-# A URL cannot have "." or ".." as a segment.
-name = TextCheck(
-    r"(?!\.\.?$)[A-Za-z0-9._:-]{1,200}", "1 to 200 letters, digits, '.', '_', ':' or '-', but not '.' or '..'"
-)
+name = TextCheck(r"[A-Za-z0-9._:-]{1,200}", "1 to 200 letters, digits, '.', '_', ':' or '-'")
 key = TextCheck(r"[!-~]{1,200}", "1 to 200 visible ASCII characters, without spaces")
 series = TextCheck(r"[A-Za-z0-9._-]{1,40}", "1 to 40 letters, digits, '.', '_' or '-'")
 period = TextCheck(r"[A-Za-z0-9-]{1,20}", "the name of a period, such as '2026' or '2026-12'")

@@ -71,8 +71,10 @@ def format_duration(seconds: float) -> str:
 
 
 def _create_exchange(address: str, request: Request, headers: dict[str, str]) -> Exchange:
+    # A server would remove the segments "." and "..", so the API expects a space after these names.
+    path = "/".join(f"{part}%20" if part in (".", "..") else part for part in request.path.split("/"))
     # Python reads every integer exactly, so a large one need not be a string.
-    target = f"/v1/{request.path}?int64=number"
+    target = f"/v1/{path}?int64=number"
     query = {name: value for name, value in request.query.items() if value is not None}
     if request.wait > 0:
         query["wait"] = format_duration(request.wait)

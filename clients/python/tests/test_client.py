@@ -130,7 +130,6 @@ class ArgumentTests(unittest.TestCase):
         client: Any = OrdoClient("127.0.0.1:1")
         calls: list[tuple[str, Any]] = [
             ("sequence", lambda: client.next_id("a/b")),
-            ("sequence", lambda: client.next_id("..")),
             ("sequence", lambda: client.next_id("a\n")),
             ("idempotency_key", lambda: client.next_id("a", idempotency_key=17)),
             ("idempotency_key", lambda: client.next_id("a", idempotency_key="")),

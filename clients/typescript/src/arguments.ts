@@ -58,11 +58,7 @@ export function milliseconds(minimum: number, maximum: number): Check {
   };
 }
 
-// A URL cannot have '.' or '..' as a segment.
-export const name = matching(
-  /^(?!\.\.?$)[\w.:-]{1,200}$/,
-  "1 to 200 letters, digits, '.', '_', ':' or '-', but not '.' or '..'",
-);
+export const name = matching(/^[\w.:-]{1,200}$/, "1 to 200 letters, digits, '.', '_', ':' or '-'");
 export const key = matching(/^[!-~]{1,200}$/, '1 to 200 visible ASCII characters, without spaces');
 export const series = matching(/^[\w.-]{1,40}$/, "1 to 40 letters, digits, '.', '_' or '-'");
 export const period = matching(/^[A-Za-z0-9-]{1,20}$/, "the name of a period, such as '2026' or '2026-12'");

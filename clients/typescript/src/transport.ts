@@ -156,7 +156,9 @@ function describeBody(body: string): Headers {
 }
 
 function formatPath({ path, query, waitMs }: Request): string {
-  let text = `/v1/${path}?int64=string`;
+  // A server would remove the segments '.' and '..', so the API expects a space after these names.
+  const segments = path.split('/').map((part) => (part === '.' || part === '..' ? `${part}%20` : part));
+  let text = `/v1/${segments.join('/')}?int64=string`;
   for (const [name, value] of Object.entries(query ?? {})) {
     if (value !== undefined) text += `&${name}=${encodeURIComponent(String(value))}`;
   }

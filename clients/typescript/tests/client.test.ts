@@ -63,7 +63,6 @@ test('an error names the argument without reaching a member', async () => {
   const client: any = new OrdoClient('127.0.0.1:1');
   const calls: [string, () => unknown][] = [
     ['sequence', () => client.nextId('a/b')],
-    ['sequence', () => client.nextId('..')],
     ['options', () => client.nextId('a', 'key')],
     ["option 'key'", () => client.nextId('a', { key: 'b' })],
     ['idempotencyKey', () => client.nextId('a', { idempotencyKey: 17 })],

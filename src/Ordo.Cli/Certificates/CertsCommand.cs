@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Cli.Certificates;
 
@@ -63,7 +64,7 @@ internal static class CertsCommand
     {
         Validate(user, hosts);
         var ca = new CertificateAuthority(directory);
-        var path = Path.Combine(directory, user ?? "member");
+        var path = Path.Combine(directory, user is null ? "member" : GetFileName(user));
         if (user is null)
         {
             ca.IssueForMember(path, "member", hosts);
@@ -91,18 +92,18 @@ internal static class CertsCommand
         );
     }
 
+    /// <remarks>
+    /// Windows allows no colon in a file name. Some file systems ignore case, so the user CA would overwrite the CA.
+    /// No user name contains the characters that are used instead.
+    /// </remarks>
+    private static string GetFileName(string user) =>
+        user.ToLowerInvariant() is "ca" or "member" ? $"user@{user}" : user.Replace(':', '+');
+
     private static void Validate(string? user, string[] hosts)
     {
-        // Some file systems ignore case, so the user CA would overwrite the CA too.
-        var isReserved = user?.ToLowerInvariant() is "" or "ca" or "member";
-        if (
-            isReserved
-            || user?.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-') == false
-        )
+        if (user is not null && ResourceNameRules.Validate(user, "user") is { } error)
         {
-            throw CommandException.Usage(
-                $"Invalid name '{user}'. Use letters, digits, '.', '_' and '-'. 'ca' and 'member' are reserved."
-            );
+            throw CommandException.Usage($"Invalid name '{user}'. {error}");
         }
 
         foreach (var host in hosts)

@@ -20,17 +20,11 @@ internal static class NameArgument
 
     public static Argument<string> ForConsumer(string description) => Create("consumer", "consumer", description);
 
-    /// <summary>Returns an error message, or null if the name is valid.</summary>
-    public static string? Validate(string? name, string kind) =>
-        name is "." or ".." // In a URL, "." and ".." mean the current and the parent path.
-            ? $"Invalid {kind} name '{name}'. This name cannot be used in a URL"
-            : ResourceNameRules.Validate(name, kind);
-
     private static Argument<string> Create(string argumentName, string kind, string description) =>
         new(argumentName)
         {
             Description = description,
             HelpName = argumentName.ToUpperInvariant(),
-            CustomParser = CliOptions.CreateValidatingParser(name => Validate(name, kind)),
+            CustomParser = CliOptions.CreateValidatingParser(name => ResourceNameRules.Validate(name, kind)),
         };
 }

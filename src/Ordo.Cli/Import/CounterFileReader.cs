@@ -211,7 +211,7 @@ internal sealed class CounterFileReader(Action<string> onError)
         }
 
         var name = CellText.Unwrap(row[columns.Name]);
-        if (NameArgument.Validate(name, "sequence") is { } error)
+        if (ResourceNameRules.Validate(name, "sequence") is { } error)
         {
             throw NumberFileException.AtLine(
                 row.Line,

@@ -13,7 +13,7 @@ internal static class LockRunCommand
 {
     public static CliCommand Create()
     {
-        var name = NameArgument.ForLock("The lock.");
+        var name = NameArgument.ForLock("The lock. Put a name that starts with '-' after the --.");
         name.Arity = ArgumentArity.ZeroOrOne; // The subcommands have their own arguments.
         var commandLine = new Argument<string[]>("command")
         {
@@ -130,7 +130,11 @@ internal static class LockRunCommand
     private static string[] GetCommandLine(ParseResult parsed, Argument<string[]> commandLine)
     {
         var arguments = parsed.GetValue(commandLine) ?? [];
-        var countAfterSeparator = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).Count();
+        var afterSeparator = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).ToList();
+
+        // A name that starts with '-' must follow the separator too.
+        var includesName = afterSeparator is [{ Value: ['-', ..] }, ..] && afterSeparator.Count > arguments.Length;
+        var countAfterSeparator = afterSeparator.Count - (includesName ? 1 : 0);
         if (arguments is [not "", ..] && arguments.Length == countAfterSeparator)
         {
             return arguments;

@@ -5,6 +5,7 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.StateMachine;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Sequences;
@@ -83,7 +84,7 @@ internal static class SeqDeleteCommand
             var error =
                 names.Length > 1 && name.StartsWith('-')
                     ? $"Unrecognized option '{name}'. Pass - or a name that starts with it as the only name"
-                    : NameArgument.Validate(name, "sequence");
+                    : ResourceNameRules.Validate(name, "sequence");
             if (error is not null)
             {
                 result.AddError(error);

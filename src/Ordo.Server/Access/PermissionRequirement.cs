@@ -30,5 +30,7 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
     }
 
     private static string GetTargetName(HttpContext context) =>
-        RestRoute.Find(context)?.TargetParameter is { } parameter ? $"{context.Request.RouteValues[parameter]}" : "";
+        RestRoute.Find(context)?.TargetParameter is { } parameter
+            ? RequestBinder.UnescapeDots($"{context.Request.RouteValues[parameter]}")
+            : "";
 }

@@ -185,7 +185,7 @@ internal static class KestrelSetup
         limits.MaxRequestBodySize = RestRoute.DefaultMaxJsonBytes;
         limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
         limits.MaxRequestHeaderCount = 64;
-        limits.MaxRequestLineSize = 8 * 1024; // Ample for a percent-encoded name and key of 200 characters each.
+        limits.MaxRequestLineSize = MaxHeaderBytes; // The longest path of a node has 12 KiB with percent-encoding.
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
 
         // Let the client close an idle connection first. Common clients do so after 90 seconds.

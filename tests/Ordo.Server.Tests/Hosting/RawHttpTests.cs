@@ -30,7 +30,7 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
 
     [Theory]
     [InlineData("HTTP/1.1 431 ", 20_000, 0)]
-    [InlineData("HTTP/1.1 414 ", 0, 9_000)]
+    [InlineData("HTTP/1.1 414 ", 0, 17_000)]
     public async Task Rejects_oversized_headers_and_request_lines(
         string expectedStatusLine,
         int headerBytes,

@@ -38,11 +38,8 @@ internal sealed class IssuerClient(string caPath, string tokenPath)
     public async Task<ICollection<SecurityKey>> FetchKeysAsync(string issuer)
     {
         var discoveryUrl = new Uri($"{issuer.TrimEnd('/')}/.well-known/openid-configuration");
-        var (keysUrl, issuerHasToken) = await FetchAsync(
-            discoveryUrl,
-            issuer,
-            maySendToken: true,
-            json => ParseKeysUrl(json, issuer)
+        var (keysUrl, issuerHasToken) = await FetchAsync(discoveryUrl, issuer, maySendToken: true, json =>
+            ParseKeysUrl(json, issuer)
         );
 
         // Kubernetes serves its keys under another name than the issuer's, and requires the token for both documents.

@@ -63,6 +63,13 @@ internal sealed class RequestBinder
             _ => Int64Form.Safe,
         };
 
+    /// <summary>Reads the names and keys "." and "..", which are followed by a space in a URL.</summary>
+    /// <remarks>
+    /// Clients and servers remove those segments from a URL, even if the dots are percent-encoded (RFC 3986, section
+    /// 6.2.2). No name or key contains a space, so this form is never ambiguous.
+    /// </remarks>
+    public static string UnescapeDots(string parameter) => parameter is ". " or ".. " ? parameter[..^1] : parameter;
+
     /// <exception cref="BindingException">The HTTP request does not describe a request of the operation.</exception>
     public async ValueTask<IMessage> BindAsync(HttpRequest http)
     {
@@ -118,7 +125,7 @@ internal sealed class RequestBinder
                 text = $"/{text}";
             }
 
-            FieldBinder.Set(request, field, FieldBinder.Parse(field, text));
+            FieldBinder.Set(request, field, FieldBinder.Parse(field, UnescapeDots(text)));
         }
     }
 
