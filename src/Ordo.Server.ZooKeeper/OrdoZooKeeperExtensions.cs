@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
@@ -38,7 +37,6 @@ public static class OrdoZooKeeperExtensions
             services.GetRequiredService<OrdoMemberOptions>(),
             services.GetRequiredService<Authenticator>(),
             services.GetRequiredService<FlowController>(),
-            services.GetRequiredService<ILoggerFactory>().CreateLogger<ZooKeeperServer>(),
             host.Stopping
         );
     }

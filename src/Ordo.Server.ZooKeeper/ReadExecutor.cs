@@ -1,3 +1,4 @@
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -92,6 +93,11 @@ internal sealed class ReadExecutor(
         {
             body.Clear();
             error = ZooKeeperError.MarshallingError;
+        }
+
+        if (error == ZooKeeperError.MarshallingError)
+        {
+            session.Client.LogRejection("Read", OperationError.Invalid("The reply would be too large. Read less."));
         }
 
         var isSmall = body.Capacity <= JuteWriter.MaxIdleBytes;

@@ -101,11 +101,13 @@ internal sealed class ReplySender(
     }
 
     /// <summary>Sends the result of a write. It logs a denial, and any failure to change an ACL.</summary>
+    /// <remarks>It also logs the errors that stand for several causes, because a reply has no message.</remarks>
     public ValueTask SendWriteReplyAsync(int xid, ulong position, WriteRequest write, in CommandResult result)
     {
         var error = write.WriteReply(Body, result);
         var isFailedAclChange = error != ZooKeeperError.Ok && write.Operations is [SetNodeAcl];
-        if (isFailedAclChange || result.Status == CommandStatus.NodeAccessDenied)
+        var isAmbiguous = ZooKeeperErrors.FromStatus(result.Status) is ZooKeeperError.BadArguments or ZooKeeperError.QuotaExceeded;
+        if (isFailedAclChange || isAmbiguous || result.Status == CommandStatus.NodeAccessDenied)
         {
             var command = new UpdateTreeCommand(write.Operations, events.Client.Identity, LeaseId: 0);
             events.Client.LogRejection("Commit", CommandErrors.FromResult(result, command));

@@ -20,7 +20,12 @@ internal sealed class ServerReport(ZooKeeperServices services, ServerReport.Stat
     private readonly Traffic _traffic = services.Traffic.Read();
 
     /// <summary>The version text. Clients use its first three numbers to decide which operations exist.</summary>
-    public static string Version { get; } = $"3.8.0-ordo-{ProductVersion.InformationalVersion}";
+    /// <remarks>
+    /// Monitoring tools cut the version at the comma, and some accept neither a plus sign nor another form of the date.
+    /// Ordo's builds are reproducible and have no date, so this one is fixed.
+    /// </remarks>
+    public static string Version { get; } =
+        $"3.8.0-ordo-{ProductVersion.InformationalVersion.Replace('+', '-')}, built on 01/01/1970 00:00 GMT";
 
     private int OutstandingRequests => _sessions.Sum(session => session.Client.Statistics.OutstandingRequests);
 

@@ -42,6 +42,7 @@ internal sealed class WriteExecutor(
         // The writes of a connection are numbered without gaps, so the member's own rejection would end the connection.
         if (host.RejectsBulkData && new UpdateTreeCommand(write.Operations, Client.Identity, LeaseId: 0).AddsBulkData)
         {
+            Client.LogRejection("Commit", new(OrdoErrorCode.QuotaExceeded, "A voter is low on disk space."));
             await sender.SendEmptyReplyAsync(header.Xid, ZooKeeperError.QuotaExceeded);
             return;
         }

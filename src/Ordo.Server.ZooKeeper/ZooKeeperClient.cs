@@ -112,6 +112,9 @@ internal sealed class ZooKeeperClient : IDisposable
     public void LogRejection(string action, OperationError error) =>
         _services.Host.SecurityLog.Write(Caller.Source, action, error.Code, error.Message);
 
+    /// <summary>Logs why the connection ends. The protocol has no way to tell the client.</summary>
+    public void LogDrop(string reason) => _services.Host.SecurityLog.WriteDrop(Caller.Source, reason);
+
     public void LogDeniedRead(string action, string path) =>
         LogRejection(action, TreeErrors.FromRead(CommandStatus.NodeAccessDenied, path));
 
@@ -125,15 +128,20 @@ internal sealed class ZooKeeperClient : IDisposable
         request.ReadInt32(); // The type field is unused.
         var scheme = request.ReadString();
         var credentials = request.ReadString();
-        if (scheme != AclEntry.DigestScheme)
+        if (scheme == AclEntry.IpScheme)
         {
-            return scheme == AclEntry.IpScheme;
+            return true;
         }
 
-        var parts = credentials.Split(':', count: 2);
-        var userName = parts[0];
-        if (Access is null && parts is [_, var token] && await UserExistsAsync(userName))
+        if (scheme != AclEntry.DigestScheme)
         {
+            LogDrop("The client has used an unknown scheme of authentication. Use 'digest'.");
+            return false;
+        }
+
+        if (Access is null && await FindUserAsync(credentials) is { } userName)
+        {
+            var token = credentials[(userName.Length + 1)..];
             var caller = new Caller(_services.Authenticator, token, certificate: null, Address) { Api = Caller.Api };
             var error = await caller.AuthorizeAsync(Permission.None, "", isLocalRead: false);
             if (error is { Code: OrdoErrorCode.Unavailable })
@@ -154,14 +162,21 @@ internal sealed class ZooKeeperClient : IDisposable
         }
 
 #pragma warning disable CA5350 // The digest scheme is defined with SHA-1.
-        var digestId = $"{userName}:{Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(credentials)))}";
+        var hash = SHA1.HashData(Encoding.UTF8.GetBytes(credentials));
 #pragma warning restore CA5350
+        var digestId = $"{credentials.Split(':', count: 2)[0]}:{Convert.ToBase64String(hash)}";
         Identity = Identity with
         {
             DigestIds = [.. Identity.DigestIds.Union([digestId])],
             IsSuperUser = Identity.IsSuperUser || IsSuperUser(credentials),
         };
-        return Identity.Validate() is null;
+        if (Identity.Validate() is { } problem)
+        {
+            LogDrop($"The credentials exceed a limit: {problem}");
+            return false;
+        }
+
+        return true;
     }
 
     /// <summary>
@@ -190,16 +205,21 @@ internal sealed class ZooKeeperClient : IDisposable
         Disconnect("The connection has ended.");
     }
 
-    private async ValueTask<bool> UserExistsAsync(string name)
+    /// <summary>Returns the user that <c>NAME:PASSWORD</c> names, or null. A name can contain colons too.</summary>
+    private async ValueTask<string?> FindUserAsync(string credentials)
     {
-        if (!IsKnown())
+        if (Find() is null && credentials.Contains(':', StringComparison.Ordinal))
         {
             await CatchUpAsync();
         }
 
-        return IsKnown();
+        return Find();
 
-        bool IsKnown() => _services.Authenticator.Users.Any(user => user.Name == name);
+        string? Find() =>
+            _services
+                .Authenticator.Users.Select(user => user.Name)
+                .Where(name => credentials.StartsWith($"{name}:", StringComparison.Ordinal))
+                .MaxBy(name => name.Length);
     }
 
     private bool IsSuperUser(string credentials) =>

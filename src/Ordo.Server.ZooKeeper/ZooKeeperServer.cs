@@ -1,11 +1,8 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using System.Net.Sockets;
-using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Options;
@@ -18,7 +15,7 @@ namespace Ordo.Server.ZooKeeper;
 /// This class performs the handshake. <see cref="ZooKeeperConnection"/> then executes the requests,
 /// <see cref="ReplySender"/> orders the replies and events, and <see cref="ZooKeeperSession"/> keeps the lease alive.
 /// </remarks>
-internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
+internal sealed class ZooKeeperServer : IZooKeeperFrontEnd
 {
     /// <summary>The size limit of a connect request, which normally has 45 bytes.</summary>
     private const int MaxConnectRequestBytes = 1024;
@@ -30,12 +27,6 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
 
     private readonly ZooKeeperServices _services;
     private readonly FourLetterCommands _commands;
-    private readonly ILogger _log;
-
-    /// <summary>Anyone can cause a disconnect, so only a few of them are logged each second.</summary>
-    private readonly FixedWindowRateLimiter _logPermits = new(
-        new() { PermitLimit = 20, Window = TimeSpan.FromSeconds(1) }
-    );
 
     /// <summary>Creates the server. The member must not have started yet.</summary>
     public ZooKeeperServer(
@@ -43,13 +34,11 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
         OrdoMemberOptions options,
         Authenticator authenticator,
         FlowController flows,
-        ILogger<ZooKeeperServer> log,
         CancellationToken stopping
     )
     {
         _services = new ZooKeeperServices(host, options, authenticator, flows, stopping);
         _commands = new FourLetterCommands(_services);
-        _log = log;
         RegisterMetrics(host.Metrics.Meter);
         host.AddStateListener(_services.Sessions);
     }
@@ -64,30 +53,23 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
         }
         catch (DisconnectException failure)
         {
-            ReportDisconnect(client, failure.Message);
+            client.LogDrop(failure.Message);
         }
-        catch (Exception failure) when (failure is IOException or TimeoutException or OperationCanceledException)
+        catch (TimeoutException)
         {
-            // The client has closed the connection or has sent nothing, or another thread has called Disconnect.
+            client.LogDrop($"The client has sent no request within {HandshakeTimeout.TotalSeconds} seconds.");
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            // The client has closed the connection, or another thread has called Disconnect.
             if (failure is OperationCanceledException && client.DisconnectReason is { } reason)
             {
-                ReportDisconnect(client, reason);
+                client.LogDrop(reason);
             }
         }
         finally
         {
             _ = AbortAfterLingerAsync(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
-        }
-    }
-
-    public void Dispose() => _logPermits.Dispose();
-
-    private void ReportDisconnect(ZooKeeperClient client, string reason)
-    {
-        using var permit = _logPermits.AttemptAcquire();
-        if (permit.IsAcquired)
-        {
-            LogDisconnected(client.EndPoint, reason);
         }
     }
 
@@ -130,7 +112,8 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
 
         if (length is <= 0 or > MaxConnectRequestBytes)
         {
-            throw new DisconnectException("The first packet is not a connect request.");
+            throw new DisconnectException("The first packet is neither a connect request nor a known four-letter command. Check the port, "
+                    + "and whether the client uses TLS.");
         }
 
         if (await HandshakeAsync(connection, client, transport, length) is { } session)
@@ -162,6 +145,7 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
 
         if (await ZooKeeperSession.OpenAsync(_services, client, request) is not { } session)
         {
+            client.LogDrop($"Cannot resume the session 0x{request.SessionId:x}. It has ended, or the password is wrong.");
             await transport.SendConnectReplyAsync(request.CreateReply(session: null).Written);
             return null;
         }
@@ -211,11 +195,4 @@ internal sealed partial class ZooKeeperServer : IZooKeeperFrontEnd
             _ = connection.DisposeAsync().AsTask();
         }
     }
-
-    [LoggerMessage(
-        EventId = 70,
-        Level = LogLevel.Debug,
-        Message = "Disconnected the ZooKeeper client {Client}. {Reason}"
-    )]
-    private partial void LogDisconnected(IPEndPoint client, string reason);
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -185,8 +186,9 @@ internal sealed class ZooKeeperSession(
     public UpdateTreeCommand? CreateWrite(IReadOnlyList<TreeOperation> operations)
     {
         var command = new UpdateTreeCommand(operations, client.Identity, Id, _lastWrite.GetNext());
-        if (command.Validate() is not null)
+        if (command.Validate() is { } error)
         {
+            client.LogRejection("Commit", OperationError.Invalid(error));
             return null;
         }
 

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
@@ -12,6 +14,17 @@ namespace Ordo.Server;
 internal static class HttpContextOperationExtensions
 {
     public static Caller GetCaller(this HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+
+    /// <summary>Ends a request without a complete response, and logs why.</summary>
+    public static void Drop(this HttpContext context, string reason)
+    {
+        if (context.Features.Get<Caller>() is { } caller)
+        {
+            context.RequestServices.GetRequiredService<SecurityLog>().WriteDrop(caller.Source, reason);
+        }
+
+        context.Abort();
+    }
 
     /// <summary>Creates the <see cref="OperationCall"/> for an HTTP request.</summary>
     /// <param name="deadline">The client's deadline in UTC, if it has one.</param>

@@ -82,11 +82,10 @@ internal sealed partial class ReloadingCertificateProvider
             {
                 return ValueTask.FromResult(Current.CreateTlsServerOptions(membersOnly, LogRejection));
 
-                void LogRejection(string subject)
+                void LogRejection(string reason)
                 {
                     var address = (context.Connection.RemoteEndPoint as IPEndPoint)?.Address;
                     var source = new RequestSource(SecurityLog.UnknownUser, "tls", address);
-                    var reason = $"The certificate for '{subject}' is expired, untrusted or for another purpose.";
                     securityLog.Write(source, "Handshake", OrdoErrorCode.Unauthenticated, reason);
                 }
             },

@@ -18,6 +18,7 @@ using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.WebConsole;
+using Ordo.Shared;
 
 namespace Ordo.Server;
 
@@ -58,7 +59,12 @@ internal sealed class WebServer(
         var portLimits = new ConnectionLimits(options, loggerFactory, FileDescriptorBudget.Current);
         var apiPort = new MultiProtocolPort(options.Clock);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(loggerFactory);
+        var unknownClient = new RequestSource(SecurityLog.UnknownUser, Api: "-", Address: null);
+        builder.Services.AddSingleton<ILoggerFactory>(_ => new KestrelRejectionReporter(
+            loggerFactory,
+            reason => host.SecurityLog.WriteDrop(unknownClient, reason)
+        ));
+        builder.Services.AddSingleton(host.SecurityLog);
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
         builder.Services.AddSingleton<AuthenticationThrottle>();
         builder.Services.AddRoutingCore();

@@ -57,6 +57,7 @@ public sealed class SecurityLogTests
             ],
             lines
                 .Where(line => line.StartsWith("Request: ", StringComparison.Ordinal))
+                .Where(line => !line.Contains("outcome=dropped", StringComparison.Ordinal))
                 .Select(line => string.Join(' ', line.Split(' ')[1..5]))
         );
 

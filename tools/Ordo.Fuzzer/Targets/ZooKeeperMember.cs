@@ -39,7 +39,6 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             options,
             authenticator,
             new FlowController(authenticator, options.EffectiveMemoryBytes),
-            NullLogger<ZooKeeperServer>.Instance,
             CancellationToken.None
         );
     }
@@ -73,7 +72,6 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
     public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
-        _server.Dispose();
         _throttle.Dispose();
         _jwts.Dispose();
         Socket.Dispose();

@@ -69,6 +69,11 @@ internal static class SlowClientGuard
             return await context.Response.BodyWriter.FlushAsync(timeoutSource.Token)
                 is { IsCompleted: false, IsCanceled: false };
         }
+        catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested)
+        {
+            context.Drop($"The client has not read its response for {FlushTimeout.TotalSeconds} seconds.");
+            return false;
+        }
         catch (OperationCanceledException)
         {
             context.Abort();

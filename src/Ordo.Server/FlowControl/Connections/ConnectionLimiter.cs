@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Runtime;
+using Ordo.Shared;
 
 namespace Ordo.Server.FlowControl;
 

@@ -92,7 +92,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
 
                 if (part.IsError)
                 {
-                    context.Abort();
+                    context.Drop($"The response has failed after its first part: {part.Error.Message}");
                     return false;
                 }
 

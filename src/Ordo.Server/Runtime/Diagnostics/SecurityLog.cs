@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Encodings.Web;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Ordo.Shared;
 
 namespace Ordo.Server.Runtime;
 
@@ -9,7 +10,10 @@ namespace Ordo.Server.Runtime;
 /// <param name="Subject">The subject of the user's JSON Web Token, or null.</param>
 internal readonly record struct RequestSource(string User, string Api, IPAddress? Address, string? Subject = null);
 
-/// <summary>Logs the requests that matter for security, but leave no record in the replicated audit log.</summary>
+/// <summary>
+/// Logs the requests that matter for security, but leave no record in the replicated audit log. It also logs the
+/// requests and connections that end without a response that names the cause.
+/// </summary>
 internal sealed partial class SecurityLog
 {
     public const string Category = "Ordo.Security";
@@ -17,6 +21,7 @@ internal sealed partial class SecurityLog
     /// <summary>Stands for a client whose credentials identify no user. No user name has parentheses.</summary>
     public const string UnknownUser = "(unknown)";
 
+    private const string Success = "ok";
     private const int MaxQueuedLines = 1000;
     private const int MaxKinds = 10_000;
     private const int MaxReasonLength = 300;
@@ -26,7 +31,7 @@ internal sealed partial class SecurityLog
     private readonly Lock _lock = new();
 
     /// <summary>Each kind has its own limit, so that a flood of one kind cannot hide another.</summary>
-    private readonly Dictionary<(string User, string Action, OrdoErrorCode? Error), Kind> _kinds = [];
+    private readonly Dictionary<(string User, string Action, string Cause), Kind> _kinds = [];
 
     /// <summary>A logger blocks while its output is slow, so requests never call it themselves.</summary>
     private readonly Channel<Line> _lines = Channel.CreateBounded<Line>(MaxQueuedLines);
@@ -42,8 +47,19 @@ internal sealed partial class SecurityLog
     /// <param name="reason">The error message. It may contain a client's text, but no secrets.</param>
     public void Write(RequestSource source, string action, OrdoErrorCode? error, string reason)
     {
+        var outcome = error is { } code ? ErrorTable.Get(code).WireCode : Success;
+        Enqueue(source, action, outcome, cause: outcome, reason);
+    }
+
+    /// <summary>Logs a request or a connection that has ended without a response that names the cause.</summary>
+    /// <param name="reason">A client's text may appear only after the <see cref="LogThrottle.GetCause"/>.</param>
+    public void WriteDrop(RequestSource source, string reason) =>
+        Enqueue(source, action: "-", outcome: "dropped", LogThrottle.GetCause(reason), reason);
+
+    private void Enqueue(RequestSource source, string action, string outcome, string cause, string reason)
+    {
         reason = reason.Length > MaxReasonLength ? $"{reason[..MaxReasonLength]}…" : reason;
-        var key = (source.User, action, error);
+        var key = (source.User, action, cause);
         lock (_lock)
         {
             if (_kinds.Count == MaxKinds)
@@ -57,17 +73,16 @@ internal sealed partial class SecurityLog
             }
 
             var isAllowed =
-                error is null || kind.Throttle.TryAcquireLogPermit($"{source.Address} {source.Subject} {reason}");
-            var isQueued = isAllowed && _lines.Writer.TryWrite(new(source, action, error, reason, kind.Suppressed));
+                outcome == Success || kind.Throttle.TryAcquireLogPermit($"{source.Address} {source.Subject} {reason}");
+            var isQueued = isAllowed && _lines.Writer.TryWrite(new(source, action, outcome, reason, kind.Suppressed));
             kind.Suppressed = isQueued ? 0 : kind.Suppressed + 1;
         }
     }
 
     private async Task WriteLinesAsync()
     {
-        await foreach (var (source, action, error, reason, suppressed) in _lines.Reader.ReadAllAsync())
+        await foreach (var (source, action, outcome, reason, suppressed) in _lines.Reader.ReadAllAsync())
         {
-            var outcome = error is { } code ? ErrorTable.Get(code).WireCode : "ok";
             var address = source.Address?.ToString() ?? "-";
 
             // Escaping keeps a client from forging a field or a line.
@@ -102,7 +117,7 @@ internal sealed partial class SecurityLog
     private sealed record Line(
         RequestSource Source,
         string Action,
-        OrdoErrorCode? Error,
+        string Outcome,
         string Reason,
         long Suppressed
     );

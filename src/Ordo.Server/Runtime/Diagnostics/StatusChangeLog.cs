@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Server.Options;
+using Ordo.Shared;
 
 namespace Ordo.Server.Runtime;
 

@@ -5,6 +5,7 @@ using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
 using Ordo.Server.FlowControl;
+using Ordo.Shared;
 
 namespace Ordo.Server.Runtime;
 
@@ -54,6 +55,11 @@ internal sealed partial class PeerConnectionHandler(
         try
         {
             await (key.IsSnapshotTransfer ? ServeSnapshotAsync(connection) : RunReceiveLoopAsync(key.Peer, connection));
+        }
+        catch (OperationCanceledException failure)
+            when (failure is not ConnectionAbortedException && !connection.ConnectionClosed.IsCancellationRequested)
+        {
+            LogConnectionClosed(LogLevel.Information, key.Peer.Value, "The connection has timed out.");
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
@@ -173,9 +179,14 @@ internal sealed partial class PeerConnectionHandler(
             await connection.Transport.Output.WriteAsync(response.WrittenMemory, linked.Token);
             return rejection is null ? new ConnectionKey(handshake!.From, handshake.IsSnapshotTransfer) : null;
         }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            ReportRejectedConnection(connection, $"It sent no handshake within {HandshakeTimeout.TotalSeconds} seconds.");
+            return null;
+        }
         catch (Exception failure) when (IsDisconnect(failure))
         {
-            LogHandshakeFailed(timeout.IsCancellationRequested ? "The handshake timed out." : failure.Message);
+            LogHandshakeFailed(failure.Message);
             return null;
         }
     }
@@ -207,6 +218,11 @@ internal sealed partial class PeerConnectionHandler(
             );
             if (PeerMessageCodec.TryRead(frame.Payload) is not SnapshotRequest request)
             {
+                if (frame.State != FrameReadStatus.Incomplete)
+                {
+                    ReportRejectedConnection(connection, "It sent a malformed request for a snapshot.");
+                }
+
                 return;
             }
 

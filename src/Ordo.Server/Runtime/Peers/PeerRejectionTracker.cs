@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Shared;
 
 namespace Ordo.Server.Runtime;
 

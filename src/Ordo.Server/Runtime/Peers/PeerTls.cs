@@ -21,7 +21,7 @@ internal sealed record MemberCertificates(
     /// Whether the client must present a member certificate. If false, it may present any certificate from the
     /// cluster's CA, or none.
     /// </param>
-    /// <param name="onRejected">Receives the subject of a certificate that is not accepted.</param>
+    /// <param name="onRejected">Receives the reason why a client is not accepted.</param>
     public SslServerAuthenticationOptions CreateTlsServerOptions(
         bool requireMember,
         Action<string>? onRejected = null
@@ -35,6 +35,11 @@ internal sealed record MemberCertificates(
             {
                 if (certificate is null)
                 {
+                    if (requireMember)
+                    {
+                        onRejected?.Invoke("The client has sent no certificate, but this port is only for members.");
+                    }
+
                     return !requireMember;
                 }
 
@@ -43,7 +48,7 @@ internal sealed record MemberCertificates(
                     && (!requireMember || HasServerAuthUsage((X509Certificate2)certificate));
                 if (!isAccepted)
                 {
-                    onRejected?.Invoke(certificate.Subject);
+                    onRejected?.Invoke($"The certificate for '{certificate.Subject}' is expired, untrusted or for another purpose.");
                 }
 
                 return isAccepted;

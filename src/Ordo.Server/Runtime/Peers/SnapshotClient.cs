@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
+using Ordo.Shared;
 
 namespace Ordo.Server.Runtime;
 

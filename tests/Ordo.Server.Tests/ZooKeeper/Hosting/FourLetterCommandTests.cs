@@ -36,7 +36,7 @@ public sealed class FourLetterCommandTests
             ("isro", "rw"),
             ("abcd", ""),
             ("envi", @"Environment:\nzookeeper.version=3.8.0-ordo-(.+\n)+"),
-            ("srvr", $@"Zookeeper version: 3.8.0-.+\n{Summary}"),
+            ("srvr", $@"Zookeeper version: 3.8.0-[A-Za-z0-9.-]+, built on \d\d/\d\d/\d+ \d\d:\d\d GMT\n{Summary}"),
             ("stat", $@"Zookeeper version: 3.8.0-.+\nClients:\n{Connection}\)\n\n{Summary}"),
             ("cons", $@"{Connection},sid={id},est=\d+,to=40000,minlat=\d+,avglat=\d+,maxlat=\d+\)\n\n"),
             ("conf", $@"clientPort={member.Port}\n(\w+=.+\n)+serverId=1\n"),

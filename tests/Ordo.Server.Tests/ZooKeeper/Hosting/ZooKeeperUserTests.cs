@@ -25,6 +25,18 @@ public sealed class ZooKeeperUserTests
     }
 
     [Fact]
+    public async Task User_whose_name_has_a_colon_can_sign_in()
+    {
+        await using var member = await StartWithUsersAsync();
+        await member.SetUserAsync("app:eu", Permission.Write, "/eu");
+
+        var client = await member.ConnectAsAsync("app:eu");
+
+        await client.SucceedsAsync(Create("/eu"));
+        await client.FailsAsync(ZkError.NoAuth, Create("/app/a"));
+    }
+
+    [Fact]
     public async Task Wrong_token_closes_the_connection_and_the_session()
     {
         await using var member = await StartWithUsersAsync();
