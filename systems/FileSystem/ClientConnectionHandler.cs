@@ -39,11 +39,14 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     /// </summary>
     private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
 
+    private readonly RejectionLog _rejections = new(print, TimeProvider.System);
+
     public async Task ServeAsync(Socket client, InboundConnectionLimiter.Entry entry, CancellationToken stop)
     {
         print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
         await using var connection = new NetworkStream(client);
         var input = PipeReader.Create(connection);
+        var subject = $"CLIENT_LISTENER: CLOSED THE CONNECTION FROM {client.RemoteEndPoint}.";
         try
         {
             if (await ReadRequestAsync(input, stop) is { } line)
@@ -51,6 +54,13 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
                 entry.MarkActive();
                 await RespondAsync(connection, await ParseAndSubmitCommandAsync(line, stop), ClientCloseTimeout, stop);
             }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            _rejections.Report(
+                subject,
+                $"It took over {ClientTimeout.TotalSeconds} seconds to send a request in base64, or to read the response."
+            );
         }
         finally
         {
@@ -78,7 +88,9 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         connection.Socket.Shutdown(SocketShutdown.Send);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(closeTimeout);
-        await connection.CopyToAsync(Stream.Null, DiscardBufferBytes, timeout.Token);
+        await connection
+            .CopyToAsync(Stream.Null, DiscardBufferBytes, timeout.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -153,6 +165,11 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
 
     private async Task<string> ParseAndSubmitCommandAsync(string line, CancellationToken stop)
     {
+        if (line.Length == 0)
+        {
+            return $"    SERVER: ERROR: INVALID COMMAND '', SEND 1 TO {FileCommand.MaxCommandLineLength} BYTES IN BASE64\n";
+        }
+
         if (!FileCommand.TryParse(line, out var command))
         {
             return $"    SERVER: ERROR: INVALID COMMAND '{line}'\n";

@@ -45,6 +45,7 @@ internal sealed class XmlRpcServer
         if (!HttpMethods.IsPost(context.Request.Method))
         {
             context.Response.StatusCode = StatusCodes.Status501NotImplemented;
+            await context.Response.WriteAsync("This port serves XML-RPC. Use POST.\n", _stopping);
             return;
         }
 
@@ -59,6 +60,7 @@ internal sealed class XmlRpcServer
         catch (BadHttpRequestException error)
         {
             context.Response.StatusCode = error.StatusCode;
+            await context.Response.WriteAsync($"{error.Message}\n", _stopping);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException)
         {

@@ -2,6 +2,7 @@ using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Systems.Labs.Broker.Core;
 using Ordo.Systems.Labs.Broker.ZeroMq;
+using Ordo.Systems.Shared.Hosting;
 
 namespace Ordo.Systems.Labs.Broker;
 
@@ -19,6 +20,7 @@ internal sealed class BrokerHost : IDisposable
 {
     private readonly ZmqEventLoop _loop;
     private readonly Action<string> _print;
+    private readonly RejectionLog _rejections;
     private readonly List<ZmqSocket> _sockets = [];
     private readonly ZmqSocket _clientRequestSocket;
     private readonly ZmqSocket _clientPublisherSocket;
@@ -32,6 +34,7 @@ internal sealed class BrokerHost : IDisposable
     {
         _loop = new ZmqEventLoop(time);
         _print = print;
+        _rejections = new RejectionLog(print, time);
         try
         {
             // Clients see this ROUTER as a REP socket. Unlike REP, it does not require a reply to every message.
@@ -123,6 +126,9 @@ internal sealed class BrokerHost : IDisposable
                 break;
             case BrokerEffect.PublishToWorkers(var line):
                 _workerPublisherSocket.TrySend(line);
+                break;
+            case BrokerEffect.Reject(var reason):
+                _rejections.Report("Dropped a message.", reason);
                 break;
             case BrokerEffect.PrintLine(var line):
                 _print(line);

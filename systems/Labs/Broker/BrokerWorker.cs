@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Systems.Labs.Broker.Core;
 using Ordo.Systems.Labs.Broker.ZeroMq;
+using Ordo.Systems.Shared.Hosting;
 
 namespace Ordo.Systems.Labs.Broker;
 
@@ -12,6 +13,7 @@ internal sealed class BrokerWorker : IDisposable
 {
     private readonly RequestKeyword _handledRequestKeyword;
     private readonly Action<string> _log;
+    private readonly RejectionLog _rejections;
     private readonly ZmqEventLoop _loop;
     private readonly ZmqConnection _requestConnection;
     private readonly ZmqConnection _responseConnection;
@@ -31,6 +33,7 @@ internal sealed class BrokerWorker : IDisposable
     )
     {
         (_handledRequestKeyword, _log) = (keyword, log);
+        _rejections = new RejectionLog(log, time);
         _loop = new ZmqEventLoop(time);
         _responseConnection = new ZmqConnection(
             _loop,
@@ -100,6 +103,13 @@ internal sealed class BrokerWorker : IDisposable
             }
 
             PublishPendingResponse();
+        }
+        else
+        {
+            _rejections.Report(
+                $"Ignored the request {MessageText.FormatAsPythonBytes(message[0])}.",
+                "Use 'isprime N' or 'gcd A B', with whole numbers."
+            );
         }
     }
 

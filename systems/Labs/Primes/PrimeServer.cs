@@ -197,10 +197,14 @@ internal sealed class PrimeServer : IDisposable
                 ConfigureClientSocket(client);
                 new PrimeConnectionHandler(client).Run(stop);
             }
+            catch (SocketException failure) when (failure.SocketErrorCode == SocketError.TimedOut)
+            {
+                PrintUnlessStopped($"{name} timed out, because it has vanished or does not read its responses", stop);
+            }
             catch (SocketException)
             {
-                // The client reset the connection, a send timed out, or the server is stopping. Treat each case as a
-                // normal disconnect, so that the worker thread does not crash.
+                // The client reset the connection, or the server is stopping. Treat each case as a normal disconnect,
+                // so that the worker thread does not crash.
             }
         }
 

@@ -25,6 +25,7 @@ internal sealed class TransferServer(
     private readonly Channel<Action<Receiver>> _events = Channel.CreateBounded<Action<Receiver>>(MaxQueuedEvents);
     private readonly Dictionary<ClientAddress, PartialFile> _files = [];
     private readonly List<Task> _storeTasks = [];
+    private readonly RejectionLog _rejections = new(log, clock);
     private readonly long _startedAt = clock.GetTimestamp();
 
     private Instant Now => new Instant(0) + clock.GetElapsedTime(_startedAt);
@@ -54,6 +55,9 @@ internal sealed class TransferServer(
         socket.Send(new IPEndPoint(IPAddress.Parse(client.Host), client.Port), message);
 
     public void Log(string line) => log(line);
+
+    public void LogIgnored(ClientAddress client, string reason) =>
+        _rejections.Report($"Ignored a message from {client}.", reason);
 
     public bool TryCreateFile(ClientAddress client, long size) =>
         TryUseDisk(client, () => _files.Add(client, new PartialFile(directory, socket.Address.Port, size)));

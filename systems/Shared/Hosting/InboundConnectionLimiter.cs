@@ -94,7 +94,15 @@ internal sealed class InboundConnectionLimiter(int capacity)
                 table.AddToEvictionQueue(entry.ListNode, _connectionsAwaitingFirstRequest);
             }
 
-            evicted?.CloseConnection();
+            if (evicted is not null)
+            {
+                evicted.CloseConnection();
+                RejectionLog.Shared.Report(
+                    "Closed a connection to admit another.",
+                    $"The limit is {maxConnections} for this server, and {table.Capacity} for the process (ulimit -n)."
+                );
+            }
+
             return entry;
         }
 

@@ -58,6 +58,11 @@ internal sealed class KestrelHost : IAsyncDisposable
         _builder.Services.Configure<ConsoleLoggerOptions>(console =>
             console.LogToStandardErrorThreshold = LogLevel.Trace
         );
+        _builder.Services.AddSingleton<LoggerFactory>();
+        _builder.Services.AddSingleton<ILoggerFactory>(services => new KestrelRejectionReporter(
+            services.GetRequiredService<LoggerFactory>(),
+            reason => RejectionLog.Shared.Report("Rejected a request.", reason)
+        ));
         _builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
         var connections = new InboundConnectionLimiter.ServerConnections(
             InboundConnectionLimiter.Shared,

@@ -26,8 +26,9 @@ internal sealed class PeerConnection<TMessage>(PeerOptions<TMessage> options)
     /// <summary>Queues a message. A full queue closes the connection, because a dropped message is a gap.</summary>
     public void Send(TMessage message)
     {
-        if (!_sendQueue.Writer.TryWrite(message))
+        if (!_sendQueue.Writer.TryWrite(message) && !_closed.Task.IsCompleted)
         {
+            options.ReportError($"Closed a connection, because its peer has not read {MaxQueuedMessages} messages.");
             Close();
         }
     }

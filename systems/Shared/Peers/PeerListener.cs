@@ -16,6 +16,7 @@ internal sealed class PeerListener<TMessage>(PeerOptions<TMessage> options, IPEn
     // There are more handlers than connections. At the connection limit, a handler is then still free to accept a new
     // connection, which displaces an older one.
     private readonly SocketListener _listener = new(address, MaxConnections, maxHandlers: 2 * MaxConnections);
+    private readonly RejectionLog _rejections = new(options.ReportError, TimeProvider.System);
     private readonly ConcurrentDictionary<Address, AcceptedConnection> _connectionsByPeer = new();
     private readonly Dictionary<string, Address> _peersByHandshake = peers.ToDictionary(
         peer => PeerHandshake.FormatRequest(options.ProtocolName, peer, options.OwnNumber),
@@ -61,14 +62,28 @@ internal sealed class PeerListener<TMessage>(PeerOptions<TMessage> options, IPEn
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(PeerHandshake.Timeout);
-        if (await PeerHandshake.ReadLineAsync(stream, timeout.Token) is not { } request)
+        var subject = $"Rejected the connection from {stream.Socket.RemoteEndPoint} to {stream.Socket.LocalEndPoint},";
+        string? request;
+        try
         {
+            request = await PeerHandshake.ReadLineAsync(stream, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            _rejections.Report(subject, $"because it sent no handshake in {PeerHandshake.Timeout.TotalSeconds} seconds.");
+            return null;
+        }
+
+        if (request is null)
+        {
+            _rejections.Report(subject, $"because it did not send Ordo's handshake. {options.ForeignPeerAdvice}");
             await RejectForeignCallerAsync(stream, timeout.Token);
             return null;
         }
 
         if (!_peersByHandshake.TryGetValue(request, out var peer))
         {
+            _rejections.Report(subject, $"because its settings differ: '{request}'. Give all servers the same ones.");
             await PeerHandshake.WriteLineAsync(stream, PeerHandshake.Rejected, timeout.Token);
             return null;
         }
@@ -78,10 +93,6 @@ internal sealed class PeerListener<TMessage>(PeerOptions<TMessage> options, IPEn
 
     private async Task RejectForeignCallerAsync(NetworkStream stream, CancellationToken cancellation)
     {
-        options.ReportError(
-            $"Rejected the connection from {stream.Socket.RemoteEndPoint} to {stream.Socket.LocalEndPoint}, because "
-                + $"it did not send Ordo's handshake. {options.ForeignPeerAdvice}"
-        );
         await stream.WriteAsync(ForeignCallerResponse, cancellation);
 
         // Closing the connection with unread input would reset it and discard the response.

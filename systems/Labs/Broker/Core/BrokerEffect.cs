@@ -17,6 +17,9 @@ internal abstract record BrokerEffect
     /// <summary>Publish a line to all workers on the worker_inputs port.</summary>
     public sealed record PublishToWorkers(byte[] Line) : BrokerEffect;
 
+    /// <summary>Report why a message is not published.</summary>
+    public sealed record Reject(string Reason) : BrokerEffect;
+
     /// <summary>Print a line on the broker's console.</summary>
     public sealed record PrintLine(string Line) : BrokerEffect;
 }

@@ -10,6 +10,9 @@ namespace Ordo.Systems.Labs.Broker.Core;
 internal static class MessageRouter
 {
     private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
+    private static readonly BrokerEffect.Reject NoEnvelope = new("It lacks the envelope of a request. Use a REQ socket.");
+    private static readonly BrokerEffect.Reject NotOneFrame = new("It has several frames. Send only one.");
+    private static readonly BrokerEffect.Reject NotText = new("It is empty or not valid UTF-8.");
 
     /// <summary>
     /// Handles a message that a client sent to the client_inputs port. The message starts with the frames that route
@@ -19,18 +22,21 @@ internal static class MessageRouter
     {
         if (!ReplyEnvelope.TrySplit(message, out var envelope, out var body))
         {
+            yield return NoEnvelope;
             yield break;
         }
 
         yield return new BrokerEffect.ReplyToClient(envelope.Wrap(AcknowledgmentBytes));
         if (body is not [var line])
         {
+            yield return NotOneFrame;
             yield break;
         }
 
         yield return new BrokerEffect.PrintLine($"Received request: {MessageText.FormatAsPythonBytes(line)}");
         if (!TryDecodePublishable(line, out _))
         {
+            yield return NotText;
             yield break;
         }
 
@@ -53,7 +59,7 @@ internal static class MessageRouter
                 new BrokerEffect.PrintLine(MessageText.SanitizeForConsole(text)),
                 new BrokerEffect.PublishToClients(response),
             ]
-            : [];
+            : [message.Length == 1 ? NotText : NotOneFrame];
 
     /// <summary>
     /// Decodes a message, or returns false if it is empty or not valid UTF-8. Publishing such a message could crash

@@ -13,6 +13,9 @@ internal interface IReceiverHost
 
     void Log(string line);
 
+    /// <summary>Logs why a message gets no response. The protocol has no way to tell the client.</summary>
+    void LogIgnored(ClientAddress client, string reason);
+
     bool TryCreateFile(ClientAddress client, long size);
 
     bool TryAppend(ClientAddress client, ReadOnlyMemory<byte> bytes);

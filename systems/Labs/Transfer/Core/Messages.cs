@@ -1,7 +1,11 @@
 namespace Ordo.Systems.Labs.Transfer.Core;
 
 /// <summary>The content of one datagram.</summary>
-internal abstract record Message;
+internal abstract record Message
+{
+    /// <summary>Whether the bars have no spaces around them, as in <c>a|2</c>.</summary>
+    public bool IsCompact { get; init; }
+}
 
 /// <summary><c>s | seqno0 | filename | total_size</c></summary>
 /// <param name="OffersWindow">

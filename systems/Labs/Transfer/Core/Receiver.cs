@@ -16,10 +16,17 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
 
     public void OnDatagram(Instant now, ClientAddress client, ReadOnlySpan<byte> datagram)
     {
+        if (datagram.Length > BufferSize)
+        {
+            host.LogIgnored(client, $"It has {datagram.Length} bytes, but the limit with the header is {BufferSize}.");
+            return;
+        }
+
         // While a file is being stored, an acknowledgment would wrongly tell its client that the file is safe.
         var session = _sessions.GetValueOrDefault(client);
-        if (datagram.Length > BufferSize || session is { State: SessionState.Storing })
+        if (session is { State: SessionState.Storing })
         {
+            host.LogIgnored(client, "Its file is being flushed, and is acknowledged afterward.");
             return;
         }
 
@@ -35,6 +42,12 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
             case DataMessage data when session is not null:
                 OnData(now, session, data);
                 break;
+            case DataMessage:
+                host.LogIgnored(client, "This address has no session. Send a start message from the same port first.");
+                break;
+            default:
+                host.LogIgnored(client, "It is neither 's | seqno | name | size' nor 'd | seqno | data'.");
+                break;
         }
     }
 
@@ -43,7 +56,7 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
         var session = _sessions[client];
         session.State = SessionState.Finished;
         session.ExpiresAt = now + FinishedSessionLifetime;
-        host.Send(client, session.HasData ? new DataAck(session.NextSequenceNumber) : CreateStartAck(session));
+        Send(session, session.HasData ? new DataAck(session.NextSequenceNumber) : CreateStartAck(session));
     }
 
     public void OnStoreFailed(ClientAddress client) => RemoveSession(client);
@@ -70,6 +83,10 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
             session.ExpiresAt = now + IdleTimeout;
         }
     }
+
+    /// <summary>Responds with the delimiter that the client has started with.</summary>
+    private void Send(Session session, Message ack) =>
+        host.Send(session.Client, ack with { IsCompact = session.Start.IsCompact });
 
     private void OnStart(Instant now, ClientAddress client, StartMessage start)
     {
@@ -105,6 +122,7 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
         if (halfOpen.MinBy(session => session.ExpiresAt.Microseconds) is { } oldest)
         {
             RemoveSession(oldest.Client);
+            host.LogIgnored(oldest.Client, $"No data has followed it, and the server has {MaxSessions} sessions.");
         }
     }
 
@@ -127,11 +145,14 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
     {
         // After the first data, this is either a late duplicate or a new client on the same port. The new client must
         // not continue this file, so it gets no response until the session has expired.
-        if (!session.HasData)
+        if (session.HasData)
         {
-            KeepAlive(now, session);
-            host.Send(session.Client, CreateStartAck(session));
+            host.LogIgnored(session.Client, "It repeats the start of a transfer that already has data.");
+            return;
         }
+
+        KeepAlive(now, session);
+        Send(session, CreateStartAck(session));
     }
 
     private void OnData(Instant now, Session session, DataMessage data)
@@ -146,7 +167,7 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
 
         if (distance < 0 || distance >= window || session.State == SessionState.Finished)
         {
-            host.Send(session.Client, new DataAck(session.NextSequenceNumber));
+            Send(session, new DataAck(session.NextSequenceNumber));
             return;
         }
 
@@ -165,6 +186,11 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
         while (session.MissingBytes > 0 && session.Buffered.Remove(session.NextSequenceNumber, out var bytes))
         {
             var length = (int)Math.Min(bytes.Length, session.MissingBytes);
+            if (length < bytes.Length)
+            {
+                host.Log($"Discarded the data of {session.Client} beyond its size of {session.Start.FileSize} bytes.");
+            }
+
             if (!host.TryAppend(session.Client, bytes[..length]))
             {
                 return false;
@@ -183,7 +209,7 @@ internal sealed class Receiver(IReceiverHost host, long maxFileSize)
     {
         if (session.MissingBytes > 0)
         {
-            host.Send(session.Client, ack);
+            Send(session, ack);
             return;
         }
 

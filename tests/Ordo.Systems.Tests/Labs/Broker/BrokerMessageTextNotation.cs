@@ -22,6 +22,7 @@ internal static class BrokerMessageTextNotation
             BrokerEffect.PublishToClients(var text) => $"clients {Encoding.UTF8.GetString(text)}",
             BrokerEffect.PublishToWorkers(var line) => $"workers {Encoding.UTF8.GetString(line)}",
             BrokerEffect.PrintLine(var line) => $"console {line}",
+            BrokerEffect.Reject(var reason) => $"reject {reason}",
             _ => throw new InvalidOperationException($"{effect}"),
         };
 }

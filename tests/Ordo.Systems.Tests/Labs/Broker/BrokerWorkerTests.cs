@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Ordo.Systems.Labs.Broker;
 using Ordo.Systems.Labs.Broker.Core;
@@ -19,13 +20,14 @@ public sealed class BrokerWorkerTests
         using var responses = new ZmqSocket(context, ZmqSocketType.Subscriber);
         requests.Bind(ZmqEndpoint.ForTcp("127.0.0.1", 0));
         var outputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", TestPortAllocator.AllocateTcp());
+        var lines = new ConcurrentQueue<string>();
         await using var hosts = new InProcessHostRunner();
         hosts.StartHost(
             new BrokerWorker(
                 requests.GetBoundEndpoint(),
                 outputEndpoint,
                 RequestKeyword.IsPrimeKeyword,
-                static _ => { },
+                lines.Enqueue,
                 TimeProvider.System
             ),
             worker => worker.Run(),
@@ -35,11 +37,13 @@ public sealed class BrokerWorkerTests
         {
             // The first message from the worker is its subscription to "isprime" requests.
             Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0]));
+            requests.Send("isprime x"u8);
             requests.Send("isprime 7"u8);
             responses.Subscribe([]);
             responses.Bind(outputEndpoint);
             Assert.Equal("7 is prime", Encoding.UTF8.GetString(responses.Receive()[0]));
         });
         await brokerTask.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+        Assert.Contains("Ignored the request b'isprime x'. Use 'isprime N' or 'gcd A B', with whole numbers.", lines);
     }
 }

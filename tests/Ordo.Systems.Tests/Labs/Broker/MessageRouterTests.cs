@@ -5,6 +5,10 @@ namespace Ordo.Systems.Tests.Labs.Broker;
 /// <summary>Tests the broker's routing rules without sockets.</summary>
 public sealed class MessageRouterTests
 {
+    private const string NoEnvelope = "reject It lacks the envelope of a request. Use a REQ socket.";
+    private const string NotOneFrame = "reject It has several frames. Send only one.";
+    private const string NotText = "reject It is empty or not valid UTF-8.";
+
     private readonly List<string> _recordedEffects = [];
 
     [Fact]
@@ -52,12 +56,12 @@ public sealed class MessageRouterTests
     }
 
     [Theory]
-    [InlineData("c1 _ _", "client c1 _ ack", "console Received request: b''")]
-    [InlineData("c1 _ two frames", "client c1 _ ack")]
-    [InlineData("c1 no way back")]
-    [InlineData("c1 _")]
-    [InlineData("c1")]
-    [InlineData("c1 1 2 3 4 5 6 7 8 _ hello")]
+    [InlineData("c1 _ _", "client c1 _ ack", "console Received request: b''", NotText)]
+    [InlineData("c1 _ two frames", "client c1 _ ack", NotOneFrame)]
+    [InlineData("c1 no way back", NoEnvelope)]
+    [InlineData("c1 _", NoEnvelope)]
+    [InlineData("c1", NoEnvelope)]
+    [InlineData("c1 1 2 3 4 5 6 7 8 _ hello", NoEnvelope)]
     public void Malformed_messages_are_acknowledged_if_possible_but_not_forwarded(
         string message,
         params string[] effects
@@ -98,8 +102,13 @@ public sealed class MessageRouterTests
         AssertAndClearEffects(
             "client \u0001 _ ack",
             "console Received request: b'\\xff'",
+            NotText,
             "client \u0001 _ ack",
-            "console Received request: b'isprime \\xff'"
+            "console Received request: b'isprime \\xff'",
+            NotText,
+            NotText,
+            NotText,
+            NotOneFrame
         );
     }
 

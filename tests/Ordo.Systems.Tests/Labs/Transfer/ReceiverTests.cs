@@ -28,6 +28,31 @@ public sealed class ReceiverTests
         Assert.Equal(" | x", Content);
     }
 
+    [Fact]
+    public void Bars_without_spaces_are_accepted_and_answered_in_the_same_form()
+    {
+        Assert.Equal("a|1|1024", Exchange("s|0|name|4"));
+        Assert.Equal("a|2", Exchange("d|1| | "));
+        Exchange("d|2|x");
+        Assert.Equal(" | x", Content);
+        Assert.Equal("name", _host.CompleteFiles[0].Name);
+    }
+
+    [Theory]
+    [InlineData("It is neither", "s |0| f |4")]
+    [InlineData("It is neither", "a | 1")]
+    [InlineData("no session", "d | 1 | x")]
+    [InlineData("already has data", "s | 0 | f | 2", "d | 1 | x", "s | 0 | f | 2")]
+    [InlineData("being flushed", "s | 0 | f | 1", "d | 1 | x", "d | 1 | x")]
+    [InlineData("the limit with the header is 1024", "s | 0 | f | 2000", "d | 1 | LONG")]
+    public void Message_without_a_response_is_logged_with_its_cause(string cause, params string[] datagrams)
+    {
+        var responses = Array.ConvertAll(datagrams, text => Exchange(text.Replace("LONG", new string('x', 1024), StringComparison.Ordinal)));
+
+        Assert.Empty(responses[^1]);
+        Assert.Contains(cause, _host.LastIgnoreReason, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("2", "a | 1", 0)]
     [InlineData("02", "a | 1 | got 2", 1)]

@@ -11,6 +11,8 @@ internal sealed class RecordingHost : IReceiverHost
 
     public List<(string Name, byte[] Content)> CompleteFiles { get; } = [];
 
+    public string? LastIgnoreReason { get; private set; }
+
     public bool IsDiskFull { get; set; }
 
     public List<Message> DrainSent()
@@ -23,6 +25,8 @@ internal sealed class RecordingHost : IReceiverHost
     public void Send(ClientAddress client, Message message) => _sent.Add(message);
 
     public void Log(string line) => Assert.DoesNotContain(line, char.IsControl);
+
+    public void LogIgnored(ClientAddress client, string reason) => LastIgnoreReason = reason;
 
     public bool TryCreateFile(ClientAddress client, long size)
     {

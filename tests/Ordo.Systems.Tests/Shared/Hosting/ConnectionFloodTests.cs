@@ -33,7 +33,7 @@ public sealed class ConnectionFloodTests : IDisposable
         await sequencer.WaitForOutputLineAsync(line => line == $"{port + 1} Server is sending the id b'1'");
         await sequencer.WaitForOutputLineAsync(line => line == $"{port + 2} Server is sending the id b'1'");
         Assert.Equal(0, await sequencer.TerminateAndWaitAsync());
-        Assert.Empty(sequencer.ErrorLines);
+        AssertOnlyEvictionsWereReported(sequencer);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class ConnectionFloodTests : IDisposable
         await OpenIdleConnectionsAsync(controllerPort, peerPort, clientPort + 1);
         Assert.Equal("1", await CallGetIdAsync(clientPort + 1));
         Assert.Equal(0, await servers.TerminateAndWaitAsync());
-        Assert.Empty(servers.ErrorLines);
+        AssertOnlyEvictionsWereReported(servers);
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class ConnectionFloodTests : IDisposable
             return Encoding.UTF8.GetString(Convert.FromBase64String(response)).Contains("FILE 'a'");
         });
         Assert.Equal(0, await leader.TerminateAndWaitAsync());
-        Assert.Empty(leader.ErrorLines);
+        AssertOnlyEvictionsWereReported(leader);
     }
 
     public void Dispose()
@@ -102,6 +102,12 @@ public sealed class ConnectionFloodTests : IDisposable
             _tempFolder.Path,
             $"ulimit -n {FileDescriptorLimit}; exec ./ordo systems {arguments}"
         );
+
+    private static void AssertOnlyEvictionsWereReported(TestChildProcess server)
+    {
+        Assert.InRange(server.ErrorLines.Count, 1, 20);
+        Assert.All(server.ErrorLines, line => Assert.StartsWith("Closed a connection", line, StringComparison.Ordinal));
+    }
 
     private static async Task<string> CallGetIdAsync(int port)
     {
