@@ -113,6 +113,10 @@ internal sealed class RaftServer : IAsyncDisposable
         {
             WarnOnce($"Server {peer} at {_addresses[peer]} runs another implementation. {ForeignPeerAdvice}");
         }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.InvalidArgument && peer != _id)
+        {
+            WarnOnce($"Server {peer} at {_addresses[peer]} has rejected this server. {failure.Status.Detail}");
+        }
         catch (Exception failure) when (failure is RpcException or OperationCanceledException)
         {
             // The election tolerates lost messages. The next heartbeat or election calls the peer again.

@@ -68,6 +68,13 @@ internal sealed class PeerSender(Address self, Func<Address, CancellationToken, 
                 // On a slow link, a node repeats a large message before the first attempt has arrived.
                 await SendBatchAsync(client, batch.Distinct());
             }
+            catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+            {
+                RejectionLog.Shared.Report(
+                    $"The server at {peer.ToHostAndPort()} has rejected a message.",
+                    $"Check that it is a server of this ring. It says: {error.Status.Detail}"
+                );
+            }
             catch (RpcException error)
             {
                 var cause = error.Status.DebugException?.GetBaseException();
