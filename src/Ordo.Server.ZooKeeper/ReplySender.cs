@@ -106,7 +106,8 @@ internal sealed class ReplySender(
     {
         var error = write.WriteReply(Body, result);
         var isFailedAclChange = error != ZooKeeperError.Ok && write.Operations is [SetNodeAcl];
-        var isAmbiguous = ZooKeeperErrors.FromStatus(result.Status) is ZooKeeperError.BadArguments or ZooKeeperError.QuotaExceeded;
+        var isAmbiguous =
+            ZooKeeperErrors.FromStatus(result.Status) is ZooKeeperError.BadArguments or ZooKeeperError.QuotaExceeded;
         if (isFailedAclChange || isAmbiguous || result.Status == CommandStatus.NodeAccessDenied)
         {
             var command = new UpdateTreeCommand(write.Operations, events.Client.Identity, LeaseId: 0);

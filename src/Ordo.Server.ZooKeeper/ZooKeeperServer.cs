@@ -112,8 +112,10 @@ internal sealed class ZooKeeperServer : IZooKeeperFrontEnd
 
         if (length is <= 0 or > MaxConnectRequestBytes)
         {
-            throw new DisconnectException("The first packet is neither a connect request nor a known four-letter command. Check the port, "
-                    + "and whether the client uses TLS.");
+            throw new DisconnectException(
+                "The first packet is neither a connect request nor a known four-letter command. Check the port, "
+                    + "and whether the client uses TLS."
+            );
         }
 
         if (await HandshakeAsync(connection, client, transport, length) is { } session)
@@ -145,7 +147,9 @@ internal sealed class ZooKeeperServer : IZooKeeperFrontEnd
 
         if (await ZooKeeperSession.OpenAsync(_services, client, request) is not { } session)
         {
-            client.LogDrop($"Cannot resume the session 0x{request.SessionId:x}. It has ended, or the password is wrong.");
+            client.LogDrop(
+                $"Cannot resume the session 0x{request.SessionId:x}. It has ended, or the password is wrong."
+            );
             await transport.SendConnectReplyAsync(request.CreateReply(session: null).Written);
             return null;
         }

@@ -28,7 +28,7 @@ internal sealed class KestrelRejectionReporter(ILoggerFactory loggers, Action<st
         // The inner factory has its own owner.
     }
 
-    /// <summary>Returns null for an event that is no rejection, such as a client that leaves during a handshake.</summary>
+    /// <summary>Returns null for an event that is no rejection, such as a client that leaves.</summary>
     private static string? FindReason(string? eventName, Exception? failure) =>
         (eventName, failure) switch
         {
@@ -37,11 +37,18 @@ internal sealed class KestrelRejectionReporter(ILoggerFactory loggers, Action<st
             ("AuthenticationTimedOut", _) => "This port requires TLS, and the handshake has timed out.",
             ("ResponseMinimumDataRateNotSatisfied", _) => "The client has read its response too slowly.",
 
-            // The rest of such a message can quote a header, and thus a token.
-            ("ConnectionBadRequest" or "Http2ConnectionError" or "Http2StreamError" or "HPackDecodingError", not null) =>
-                failure.Message.Split('\'')[0].TrimEnd(':', ' '),
+            ("ConnectionBadRequest" or "HPackDecodingError", not null) => Shorten(failure.Message),
+            ("Http2ConnectionError" or "Http2StreamError", not null) => Shorten(failure.Message),
+
+            // Kestrel also resets a stream on behalf of the application, which knows the cause itself.
+            ("Http2StreamResetAbort", not null)
+                when !failure.Message.Contains("application", StringComparison.Ordinal) => Shorten(failure.Message),
             _ => null,
         };
+
+    /// <summary>Removes quoted text, which can be a token, and the prefix that all HTTP/2 errors share.</summary>
+    private static string Shorten(string message) =>
+        message.Split('\'')[0].Split("): ", count: 2)[^1].TrimEnd(':', ' ');
 
     private sealed class ReportingLogger(ILogger inner, Action<string> report) : ILogger
     {

@@ -10,8 +10,8 @@ internal sealed class LogThrottle(TimeProvider clock)
     private long _lastLoggedAt;
 
     /// <summary>
-    /// Returns the words before a message's first value, which starts at a digit, a colon or a quote. Each cause gets its
-    /// own throttle, so that it cannot hide another. A client that varies the values cannot create more causes.
+    /// Returns the words before a message's first value, which starts at a digit, a colon or a quote. Each cause gets
+    /// its own throttle, so that it cannot hide another. A client that varies the values cannot create more causes.
     /// </summary>
     public static string GetCause(string message) =>
         string.Concat(message.TakeWhile(character => !char.IsAsciiDigit(character) && character is not (':' or '\'')));

@@ -59,7 +59,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         {
             _rejections.Report(
                 subject,
-                $"It took over {ClientTimeout.TotalSeconds} seconds to send a request in base64, or to read the response."
+                $"It took over {ClientTimeout.TotalSeconds} seconds to send valid base64 or to read the response."
             );
         }
         finally
@@ -167,7 +167,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     {
         if (line.Length == 0)
         {
-            return $"    SERVER: ERROR: INVALID COMMAND '', SEND 1 TO {FileCommand.MaxCommandLineLength} BYTES IN BASE64\n";
+            return $"    SERVER: ERROR: INVALID COMMAND '', USE 1-{FileCommand.MaxCommandLineLength} BYTES IN BASE64\n";
         }
 
         if (!FileCommand.TryParse(line, out var command))

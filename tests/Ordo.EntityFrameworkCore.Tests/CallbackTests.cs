@@ -47,26 +47,6 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
     }
 
     [Fact]
-    public async Task End_of_the_transaction_is_noticed_if_releasing_a_savepoint_does_nothing()
-    {
-        var application = CreateApplication(
-            numbering => numbering.For<Invoice>().OnNumbered(EndAsync),
-            configureOptions: options => options.AddInterceptors(new ReleaseSuppressor())
-        );
-
-        var invoice = await application.SaveAsync(new Invoice());
-
-        Assert.Empty(await ReadNotesAsync());
-        await AssertStatusAsync(invoice, NumberState.Pending, "end the transaction");
-
-        static async Task EndAsync(Invoice numbered, Billing db, CancellationToken token)
-        {
-            await db.Database.CurrentTransaction!.GetDbTransaction().RollbackAsync(token);
-            await AddNoteAsync(numbered, db, token);
-        }
-    }
-
-    [Fact]
     public async Task Callbacks_share_the_scope_of_their_context_with_OnCommitted()
     {
         List<string> flushed = [];
@@ -115,6 +95,29 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
 
         Assert.Equal(["Ada/1", null], await Sequence.ListEntriesAsync().Select(entry => entry.Reference).ToListAsync());
     }
+}
+
+public sealed class SqliteCallbackTests() : CallbackTests(database: null)
+{
+    [Fact]
+    public async Task End_of_the_transaction_is_noticed_if_releasing_a_savepoint_does_nothing()
+    {
+        var application = CreateApplication(
+            numbering => numbering.For<Invoice>().OnNumbered(EndAsync),
+            configureOptions: options => options.AddInterceptors(new ReleaseSuppressor())
+        );
+
+        var invoice = await application.SaveAsync(new Invoice());
+
+        Assert.Empty(await ReadNotesAsync());
+        await AssertStatusAsync(invoice, NumberState.Pending, "end the transaction");
+
+        static async Task EndAsync(Invoice numbered, Billing db, CancellationToken token)
+        {
+            await db.Database.CurrentTransaction!.GetDbTransaction().RollbackAsync(token);
+            await AddNoteAsync(numbered, db, token);
+        }
+    }
 
     /// <summary>Imitates the provider for SQL Server, which has no statement that releases a savepoint.</summary>
     private sealed class ReleaseSuppressor : DbTransactionInterceptor
@@ -127,8 +130,6 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
         ) => new(InterceptionResult.Suppress());
     }
 }
-
-public sealed class SqliteCallbackTests() : CallbackTests(database: null);
 
 [Tier(TestTier.Integration)]
 public sealed class PostgresCallbackTests(PostgresFixture postgres)

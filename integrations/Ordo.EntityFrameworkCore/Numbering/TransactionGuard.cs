@@ -24,8 +24,8 @@ internal sealed class TransactionGuard : SaveChangesInterceptor, IDbTransactionI
 
     /// <summary>Looks for an end of the transaction that nothing intercepts, such as its disposal.</summary>
     /// <remarks>
-    /// An ADO.NET transaction has no connection once it has ended. SQL Server reports every end to its client, also one
-    /// that an SQL statement or an error has caused. Later commands would each commit on their own.
+    /// SQL Server reports every end to its client, also one that an SQL statement or an error has caused. The
+    /// transaction then has no connection, and later commands would each commit on their own.
     /// </remarks>
     public void ThrowIfTransactionHasEnded(DbContext context)
     {

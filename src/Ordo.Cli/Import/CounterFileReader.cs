@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Ordo.Cli.Commands;
 using Ordo.Server;
 using Ordo.Server.Features;
 using Ordo.StateMachine;

@@ -60,9 +60,8 @@ internal sealed class WebServer(
         var apiPort = new MultiProtocolPort(options.Clock);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var unknownClient = new RequestSource(SecurityLog.UnknownUser, Api: "-", Address: null);
-        builder.Services.AddSingleton<ILoggerFactory>(_ => new KestrelRejectionReporter(
-            loggerFactory,
-            reason => host.SecurityLog.WriteDrop(unknownClient, reason)
+        builder.Services.AddSingleton<ILoggerFactory>(_ => new KestrelRejectionReporter(loggerFactory, reason =>
+            host.SecurityLog.WriteDrop(unknownClient, reason)
         ));
         builder.Services.AddSingleton(host.SecurityLog);
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();

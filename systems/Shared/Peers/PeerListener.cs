@@ -70,7 +70,10 @@ internal sealed class PeerListener<TMessage>(PeerOptions<TMessage> options, IPEn
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            _rejections.Report(subject, $"because it sent no handshake in {PeerHandshake.Timeout.TotalSeconds} seconds.");
+            _rejections.Report(
+                subject,
+                $"because it sent no handshake in {PeerHandshake.Timeout.TotalSeconds} seconds."
+            );
             return null;
         }
 

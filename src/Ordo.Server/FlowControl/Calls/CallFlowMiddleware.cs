@@ -40,7 +40,11 @@ internal sealed class CallFlowMiddleware(RequestDelegate next, FlowController co
             return DenialResponse.WriteAsync(context, FlowController.BusyError);
         }
 
-        var abort = reservation.Evicted.UnsafeRegister(static context => ((HttpContext)context!).Drop("The member is short of memory, and this caller holds the most."), context);
+        var abort = reservation.Evicted.UnsafeRegister(
+            static context =>
+                ((HttpContext)context!).Drop("The member is short of memory, and this caller holds the most."),
+            context
+        );
         var memory = new CallMemory(flow, reservation, abort);
         context.Features.Set(memory);
         context.Response.RegisterForDispose(memory);

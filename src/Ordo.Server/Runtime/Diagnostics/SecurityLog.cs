@@ -114,11 +114,5 @@ internal sealed partial class SecurityLog
         public long Suppressed { get; set; }
     }
 
-    private sealed record Line(
-        RequestSource Source,
-        string Action,
-        string Outcome,
-        string Reason,
-        long Suppressed
-    );
+    private sealed record Line(RequestSource Source, string Action, string Outcome, string Reason, long Suppressed);
 }

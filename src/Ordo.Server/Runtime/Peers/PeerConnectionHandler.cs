@@ -181,7 +181,10 @@ internal sealed partial class PeerConnectionHandler(
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            ReportRejectedConnection(connection, $"It sent no handshake within {HandshakeTimeout.TotalSeconds} seconds.");
+            ReportRejectedConnection(
+                connection,
+                $"It sent no handshake within {HandshakeTimeout.TotalSeconds} seconds."
+            );
             return null;
         }
         catch (Exception failure) when (IsDisconnect(failure))

@@ -48,7 +48,9 @@ internal sealed record MemberCertificates(
                     && (!requireMember || HasServerAuthUsage((X509Certificate2)certificate));
                 if (!isAccepted)
                 {
-                    onRejected?.Invoke($"The certificate for '{certificate.Subject}' is expired, untrusted or for another purpose.");
+                    onRejected?.Invoke(
+                        $"The certificate for '{certificate.Subject}' is expired, untrusted or for another purpose."
+                    );
                 }
 
                 return isAccepted;

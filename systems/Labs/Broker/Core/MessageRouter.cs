@@ -10,7 +10,9 @@ namespace Ordo.Systems.Labs.Broker.Core;
 internal static class MessageRouter
 {
     private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
-    private static readonly BrokerEffect.Reject NoEnvelope = new("It lacks the envelope of a request. Use a REQ socket.");
+    private static readonly BrokerEffect.Reject NoEnvelope = new(
+        "It lacks the envelope of a request. Use a REQ socket."
+    );
     private static readonly BrokerEffect.Reject NotOneFrame = new("It has several frames. Send only one.");
     private static readonly BrokerEffect.Reject NotText = new("It is empty or not valid UTF-8.");
 

@@ -29,7 +29,9 @@ internal static class MessageCodec
         // The first delimiter decides for all. A space after a bar could otherwise be the first byte of the data.
         var isCompact = datagram is [_, (byte)'|', ..];
         var delimiter = GetDelimiter(isCompact);
-        var message = datagram is [(byte)'d', ..] ? DecodeData(datagram[1..], delimiter) : DecodeText(datagram, delimiter);
+        var message = datagram is [(byte)'d', ..]
+            ? DecodeData(datagram[1..], delimiter)
+            : DecodeText(datagram, delimiter);
         return message is null ? null : message with { IsCompact = isCompact };
     }
 
@@ -39,7 +41,13 @@ internal static class MessageCodec
     {
         object[] fields = message switch
         {
-            StartMessage { OffersWindow: true } start => ["s", start.SequenceNumber, start.FileName, $"0{start.FileSize}"],
+            StartMessage { OffersWindow: true } start =>
+            [
+                "s",
+                start.SequenceNumber,
+                start.FileName,
+                $"0{start.FileSize}",
+            ],
             StartMessage start => ["s", start.SequenceNumber, start.FileName, start.FileSize],
             DataMessage data => ["d", data.SequenceNumber, ""],
             StartAck { Window: { } window } ack => ["a", ack.NextSequenceNumber, ack.BufferSize, window],
@@ -99,8 +107,12 @@ internal static class MessageCodec
             [var text] when text.Split(' ') is ["got", var early] && TryParseNumber(early, out var number) =>
                 new DataAck(next, number),
             [var buffer] when TryParseNumber(buffer, out var size) => new StartAck(next, size),
-            [var buffer, var window] when TryParseNumber(buffer, out var size) && TryParseNumber(window, out var limit) =>
-                new StartAck(next, size, limit),
+            [var buffer, var window]
+                when TryParseNumber(buffer, out var size) && TryParseNumber(window, out var limit) => new StartAck(
+                next,
+                size,
+                limit
+            ),
             _ => null,
         };
 

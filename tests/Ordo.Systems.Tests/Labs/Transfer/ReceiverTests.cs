@@ -47,7 +47,9 @@ public sealed class ReceiverTests
     [InlineData("the limit with the header is 1024", "s | 0 | f | 2000", "d | 1 | LONG")]
     public void Message_without_a_response_is_logged_with_its_cause(string cause, params string[] datagrams)
     {
-        var responses = Array.ConvertAll(datagrams, text => Exchange(text.Replace("LONG", new string('x', 1024), StringComparison.Ordinal)));
+        var responses = Array.ConvertAll(datagrams, text =>
+            Exchange(text.Replace("LONG", new string('x', 1024), StringComparison.Ordinal))
+        );
 
         Assert.Empty(responses[^1]);
         Assert.Contains(cause, _host.LastIgnoreReason, StringComparison.Ordinal);
