@@ -25,9 +25,6 @@ internal static class ProtocolLimits
 
     /// <summary>The most series of earlier batches in the preview of a resume. They must fit one request.</summary>
     public const int MaxEarlierSeries = 10_000;
-
-    /// <summary>The largest response that a client accepts. It fits the counters of all series of a period.</summary>
-    public const int MaxResponseBytes = 32 * 1024 * 1024;
     public const int MaxReferenceLength = 100;
     public const int MaxNumberLength = 200;
     public const int MaxIdempotencyKeyLength = 200;

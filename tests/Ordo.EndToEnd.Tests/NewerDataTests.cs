@@ -233,7 +233,6 @@ public sealed class NewerDataTests
             IssueAsync(restored.GetSequence("trimmed"), voids: false)
         );
         Assert.Equal(OrdoErrorCode.PeriodClosed, closed.ErrorCode);
-        await restored.GetSequence("trimmed").ReopenPeriodAsync("all", Token);
         foreach (var sequence in names.Select(name => restored.GetSequence(name)))
         {
             var voids = sequence.ListEntriesAsync(new RegisterFilter { Voided = true }, cancellationToken: Token);
@@ -241,7 +240,11 @@ public sealed class NewerDataTests
                 "N-2 jam",
                 await voids.Select(entry => $"{entry.Number} {entry.VoidReason}").SingleAsync(Token)
             );
-            Assert.Equal("N-4", await IssueAsync(sequence, voids: false));
+        }
+
+        foreach (var name in names[1..])
+        {
+            Assert.Equal("N-4", await IssueAsync(restored.GetSequence(name), voids: false));
         }
 
         static async Task<ISequence> CreateAsync(OrdoClient client, string name)

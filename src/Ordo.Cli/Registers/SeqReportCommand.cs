@@ -69,15 +69,12 @@ internal static class SeqReportCommand
 
     private static async Task<Report> ReadAsync(OrdoClient client, ISequence sequence, string period, bool listsAll)
     {
-        var request = new Proto.GetPeriodRequest { Name = sequence.Name, Period = period };
-        if (!listsAll)
-        {
-            request.Limit = MaxRows + 1; // The first item can be the settings of the period.
-        }
-
-        var response = await client.ReadInvoker.InvokeReadAsync(
-            static (member, get, call) => member.Registers.GetPeriodAsync(get, call),
-            request,
+        int? limit = listsAll ? null : MaxRows;
+        var response = await RegisterCounters.ReadPeriodAsync(
+            client,
+            sequence.Name,
+            period,
+            limit,
             CancellationToken.None
         );
         var isClosed = response.ClosedAt is not null || response.Counters.Any(counter => counter.ClosedAt is not null);
@@ -97,12 +94,11 @@ internal static class SeqReportCommand
 
         // A member of the previous version sends no position, offset or totals, and ignores the limit.
         records.RemoveAll(record => response.Position > 0 && record.Offset > response.AuditOffset);
-        var counters = response.Counters.Where(counter => counter.HasFirstNumber);
         return new Report(
             sequence.Name,
             period,
             state,
-            [.. listsAll || response.Totals is null ? counters : counters.Take(MaxRows)],
+            [.. response.Counters.Where(counter => counter.HasFirstNumber)],
             response.Totals,
             exceptions,
             records.FindAll(record => record.IsException),

@@ -91,6 +91,11 @@ internal static class SequencePrinter
             yield return $"trimmed through: {trimmedThrough}, last {register.LastTrimmedNumber}";
         }
 
+        if (register.PermanentlyClosedThrough != register.TrimmedThrough)
+        {
+            yield return $"permanently closed through: {register.PermanentlyClosedThrough}";
+        }
+
         var hiddenCount = register.OmittedPeriodCount + register.Periods.Count - MaxListedCounters;
         if (hiddenCount > 0)
         {

@@ -62,7 +62,6 @@ internal sealed class NetworkConnection : ITransportConnection
             {
                 HttpHandler = new TracePropagationHandler(new SendTrackingHandler(sender)),
                 DisposeHttpClient = true,
-                MaxReceiveMessageSize = ProtocolLimits.MaxResponseBytes,
             }
         );
         Invoker = _channel.CreateCallInvoker();

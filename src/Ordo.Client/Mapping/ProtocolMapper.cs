@@ -35,6 +35,7 @@ internal static partial class ProtocolMapper
         {
             MaxLength = source.HasMaxLength ? (int)source.MaxLength : null,
             TrimmedThrough = source.HasTrimmedThrough ? source.TrimmedThrough : null,
+            PermanentlyClosedThrough = source.HasPermanentlyClosedThrough ? source.PermanentlyClosedThrough : null,
             LastTrimmedNumber = source.HasLastTrimmedNumber ? source.LastTrimmedNumber : null,
         };
 

@@ -33,6 +33,11 @@ public sealed record RegisterInfo
     /// </summary>
     public string? TrimmedThrough { get; init; }
 
+    /// <summary>
+    /// The last period that can never reopen, or null. It was trimmed in this cluster, or in the one before a restore.
+    /// </summary>
+    public string? PermanentlyClosedThrough { get; init; }
+
     /// <summary>The last number of <see cref="TrimmedThrough"/>, or null.</summary>
     public string? LastTrimmedNumber { get; init; }
 }

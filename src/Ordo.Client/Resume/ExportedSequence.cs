@@ -5,7 +5,7 @@ namespace Ordo.Client;
 /// <param name="LastNumbers">The last number of each counter, whether or not it is void.</param>
 /// <param name="Deleted">True if the old cluster has deleted the sequence, so that the file does not create it.</param>
 /// <param name="Formats">All formats, oldest first, if there are several.</param>
-/// <param name="TrimmedThrough">The last period whose counters the old cluster has dropped, or null.</param>
+/// <param name="TrimmedThrough">The last period whose counters any earlier cluster has dropped, or null.</param>
 internal sealed record ExportedSequence(
     string Name,
     ExportedSettings? Settings = null,
@@ -34,7 +34,7 @@ internal sealed record ExportedSequence(
             hasPlainId ? [$"{sequence.LastId}"] : [.. lastNumbers.OfType<string>()],
             [.. voids.Select(ExportedVoid.From)],
             Formats: formats?.ToList() is { Count: > 1 } several ? several : null,
-            TrimmedThrough: sequence.Register?.TrimmedThrough
+            TrimmedThrough: sequence.Register?.PermanentlyClosedThrough
         );
     }
 

@@ -65,7 +65,7 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
 
     /// <summary>
     /// The last period that the old cluster has trimmed, or null. The last numbers of the periods through this one
-    /// are unknown, so the resume closes them.
+    /// are unknown, so the resume closes them permanently.
     /// </summary>
     public string? PeriodToClose { get; set; }
 
@@ -93,7 +93,8 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     public bool ConfirmsLastId => IsDeleted && WasRestored && !IsOmitted && !HasForeignNumbers;
 
     public bool NeedsChange =>
-        Errors.Count == 0 && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0);
+        Errors.Count == 0
+        && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0 || PeriodToClose is not null);
 
     /// <summary>Whether the sequence would issue the highest number of a preview after the resume.</summary>
     public bool WouldIssue(ResumeCounter counter) =>

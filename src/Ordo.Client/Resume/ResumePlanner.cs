@@ -219,10 +219,19 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     {
         // The names of periods sort by date.
         var trimmed = exported.Select(item => item.TrimmedThrough).Max(StringComparer.Ordinal);
-        if (trimmed is not null && (sequence.IsSuspended || sequence.IsMissing))
+        if (trimmed is null || sequence.IsDeleted)
         {
-            var own = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
-            sequence.PeriodToClose = string.CompareOrdinal(trimmed, own?.Register?.TrimmedThrough) > 0 ? trimmed : null;
+            return;
+        }
+
+        var own = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
+        if (string.CompareOrdinal(trimmed, own?.Register?.PermanentlyClosedThrough) > 0)
+        {
+            sequence.PeriodToClose = trimmed;
+            sequence.Warnings.Add(
+                $"The periods through {trimmed} will be closed permanently. The old cluster has trimmed them, so their "
+                    + "last numbers are unknown."
+            );
         }
     }
 

@@ -123,19 +123,16 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 await SendAsync(raise).ConfigureAwait(false);
             }
 
+            // From then on, a void that the counters of these periods have not reached counts as trimmed.
+            if (sequence.PeriodToClose is { } period)
+            {
+                await ClosePermanentlyAsync(sequence.Name, period).ConfigureAwait(false);
+            }
+
             var wasSuspended = sequence.Existing?.Suspended ?? plan.IsSuspended;
             foreach (var exported in sequence.Voids)
             {
                 await VoidAsync(client.GetSequence(sequence.Name), exported, wasSuspended).ConfigureAwait(false);
-            }
-
-            if (sequence.PeriodToClose is { } period)
-            {
-                await client.GetSequence(sequence.Name).ClosePeriodsAsync(period, stop).ConfigureAwait(false);
-                report(
-                    $"{sequence.Name}: The periods through {period} are closed, because the old cluster has trimmed "
-                        + "them. Do not reopen them, or their numbers can repeat."
-                );
             }
 
             if (last is not null)
@@ -168,7 +165,7 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
         {
             Interlocked.Increment(ref _resumedCount);
         }
-        else if (sequence.IsRaised || sequence.IsMissing)
+        else if (sequence.IsRaised || sequence.IsMissing || sequence.PeriodToClose is not null)
         {
             Interlocked.Increment(ref _raisedCount);
         }
@@ -205,6 +202,18 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 Used = new UsedNumbers { Numbers = { batch }, HasMore = hasMore },
             };
     }
+
+    private Task ClosePermanentlyAsync(string name, string throughPeriod) =>
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Registers.ClosePeriodsAsync(request, call),
+            new ClosePeriodsRequest
+            {
+                Name = name,
+                ThroughPeriod = throughPeriod,
+                Permanent = true,
+            },
+            stop
+        );
 
     private async Task SendAsync(ResumeSequenceRequest resume)
     {

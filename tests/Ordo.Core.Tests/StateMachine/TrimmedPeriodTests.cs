@@ -191,6 +191,49 @@ public sealed class TrimmedPeriodTests
     }
 
     [Fact]
+    public void A_permanently_closed_period_cannot_reopen_and_its_unknown_numbers_count_as_trimmed()
+    {
+        Require(Create with { StartIdsByPeriodName = null });
+        Require(Issue(Day1.AddDays(1), "A"));
+        Require(new ClosePeriodsCommand(Name, "2026-01-02", IsPermanent: true));
+        Require(new ClosePeriodsCommand(Name, "2026-01-01", IsPermanent: true));
+        _driver = _driver.Restart();
+
+        Require(new ClosePeriodCommand(Name, "2026-01-02", IsClosed: false), CommandStatus.PeriodTrimmed);
+        Require(Issue(Day1, "A"), CommandStatus.PeriodClosed);
+        Require(new VoidNumberCommand(Name, "A/20260102-1", "unused"));
+        Require(new VoidNumberCommand(Name, "A/20260102-2", "unused"), CommandStatus.PeriodTrimmed);
+        Require(Create);
+        Require(
+            new ChangeFormatCommand(Name, "{yyyy}{MM}{dd}:{series}:{id}", "2026-01-01"),
+            CommandStatus.FormatImmutable
+        );
+        Assert.Equal("2026-01-02", State.Registers.DescribeRegister(Name)!.PermanentlyClosedThrough);
+    }
+
+    [Theory]
+    [InlineData(1, 6)]
+    [InlineData(3, 2)]
+    [InlineData(6, 1)]
+    public void The_pages_of_a_period_list_each_series_once(int limit, int pageCount)
+    {
+        Require(Create);
+        IssueInEachSeries(Day1, seriesCount: 6);
+        List<PeriodReport> pages = [];
+
+        for (var after = ""; after is not null; after = pages[^1].NextAfter)
+        {
+            pages.Add(State.Registers.DescribePeriod(Name, "2026-01-01", limit, after).Report!);
+        }
+
+        Assert.Equal(pageCount, pages.Count);
+        Assert.Equal(
+            ["", "S0", "S1", "S2", "S3", "S4", "S5"],
+            pages.SelectMany(page => page.Counters).Select(row => row.Series)
+        );
+    }
+
+    [Fact]
     public void The_totals_of_a_period_cover_the_series_beyond_the_limit()
     {
         Require(Create);
@@ -201,7 +244,7 @@ public sealed class TrimmedPeriodTests
 
         var report = State.Registers.DescribePeriod(Name, "2026-01-01", limit: 2).Report!;
 
-        Assert.Equal((2, 30), (report.Counters.Count, report.UsedCounterCount));
+        Assert.Equal((2, 30), (report.Counters.Count(row => row.Series.Length > 0), report.UsedCounterCount));
         Assert.Equal((59, 1, 3), (report.IssuedCount, report.VoidedCount, report.SkippedCount));
     }
 

@@ -119,6 +119,33 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Late_file_closes_trimmed_periods_for_good_and_the_next_export_passes_that_on()
+    {
+        var dated = new CreateRegisterCommand("dated", "{yyyy}/{MM}/{id}", new PeriodRule(PeriodKind.Year));
+        var client = await StartAsync(_hosts, [dated, new IssueNumbersCommand("dated", LastYear)]);
+        var sequence = client.GetSequence("dated");
+        await ResumeAsync(client, All, "dated,2025/05/1");
+        var export = await ReadAsync(
+            """
+            { "sequences": [{ "name": "dated", "lastNumbers": ["2025/05/1"], "trimmedThrough": "2025",
+              "voids": [{ "number": "2024/??/7", "reason": "jam" }] }] }
+            """
+        );
+        var options = All with { Voids = [export] };
+
+        await ResumeAsync(client, options, "dated,2025/05/1");
+
+        Assert.False((await PlanAsync(client, options, "dated,2025/05/1")).HasChanges);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => sequence.ReopenPeriodAsync("2025", Token));
+        var error = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await sequence.NextNumberAsync(LastYear, cancellationToken: Token)
+        );
+        Assert.Equal(OrdoErrorCode.PeriodClosed, error.ErrorCode);
+        var details = (await sequence.GetAsync(cancellationToken: Token))!;
+        Assert.Equal("2025", ExportedSequence.From(details, counters: [], voids: []).TrimmedThrough);
+    }
+
+    [Fact]
     public async Task Late_file_of_voids_does_not_void_a_number_that_was_issued_again()
     {
         var client = await StartAsync(_hosts, Backup);

@@ -431,7 +431,11 @@ internal sealed partial class CommandGenerator
         }
 
         return state.ClusterFeatureLevel >= FeatureLevel.Second && _random.NextBool(0.4)
-            ? new ClosePeriodsCommand(name, _random.NextBool(0.5) ? oldest.Name : GetPeriodName(register, date))
+            ? new ClosePeriodsCommand(
+                name,
+                _random.NextBool(0.5) ? oldest.Name : GetPeriodName(register, date),
+                IsPermanent: _random.NextBool(0.3)
+            )
             : new ClosePeriodCommand(name, oldest.Name);
     }
 

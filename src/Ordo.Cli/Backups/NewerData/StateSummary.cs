@@ -7,7 +7,7 @@ namespace Ordo.Cli.Backups;
 /// <param name="Time">When the backup was taken, or else when the state last changed.</param>
 /// <param name="Restores">The restores that have led to the state, oldest first.</param>
 /// <param name="LastIds">The last ID of each counter that has issued one, even in a deleted sequence.</param>
-/// <param name="TrimmedThrough">For each sequence that has one, the last period whose counters were dropped.</param>
+/// <param name="TrimmedThrough">For each sequence that has one, the last period that is closed permanently.</param>
 /// <param name="Names">The names of the sequences, including the deleted ones.</param>
 /// <param name="MayHaveIssued">False if every sequence with numbers is still suspended.</param>
 internal sealed record StateSummary(
@@ -31,7 +31,7 @@ internal sealed record StateSummary(
         Dictionary<string, string> trimmedThrough = [];
         foreach (var sequence in sequences)
         {
-            if (state.Registers.DescribeRegister(sequence.Name)?.TrimmedThrough is { } period)
+            if (state.Registers.DescribeRegister(sequence.Name)?.PermanentlyClosedThrough is { } period)
             {
                 trimmedThrough[sequence.Name] = period;
             }

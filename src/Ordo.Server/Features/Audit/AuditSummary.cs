@@ -63,7 +63,8 @@ internal static class AuditSummary
             ("trimDelayMs", _) when record.Action == "sequence.update" =>
                 $"New numbers with an idempotency key cannot be trimmed for {FormatDuration(value)}.",
             ("issued", _) when record.Details.Any(detail => detail.Name == "throughPeriod") =>
-                $"Their count of valid numbers was {value}, without any trimmed periods.",
+                $"The count of valid numbers in those that were open was {value}.",
+            ("permanent", _) => "They can never reopen.",
             ("issued", _) => $"Its count of valid numbers was {value}.",
             ("last", _) => $"Its last number was {value}.",
             ("used", _) => $"The numbers in use included {value}.",

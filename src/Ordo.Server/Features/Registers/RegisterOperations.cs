@@ -57,7 +57,7 @@ internal static class RegisterOperations
     public static readonly ReadOperation<GetPeriodRequest, GetPeriodResponse> GetPeriod = new(Permission.Read)
     {
         Target = request => request.Name,
-        Validate = request => SequenceRules.ValidateName(request.Name),
+        Validate = request => SequenceRules.ValidateName(request.Name) ?? SeriesRules.Validate(request.After),
         Read = (request, state, _) => ReadPeriod(request, state),
     };
 
@@ -81,7 +81,7 @@ internal static class RegisterOperations
             request.ThroughPeriod.Length == 0
                 ? "The request does not say what to close. Send the last period to close as throughPeriod."
                 : null,
-        ToCommand = request => new ClosePeriodsCommand(request.Name, request.ThroughPeriod),
+        ToCommand = request => new ClosePeriodsCommand(request.Name, request.ThroughPeriod, request.Permanent),
     };
 
     public static readonly CommandOperation<ReopenPeriodRequest, Empty> ReopenPeriod = new()
@@ -115,7 +115,7 @@ internal static class RegisterOperations
     private static OperationResult<GetPeriodResponse> ReadPeriod(GetPeriodRequest request, IStateView state)
     {
         var limit = request.HasLimit ? ToInt32(request.Limit) : int.MaxValue;
-        var (status, report) = state.Registers.DescribePeriod(request.Name, request.Period, limit);
+        var (status, report) = state.Registers.DescribePeriod(request.Name, request.Period, limit, request.After);
         if (report is null)
         {
             return RegisterErrors.FromRead(status, state, request.Name, number: "");
@@ -129,7 +129,8 @@ internal static class RegisterOperations
             Trimmed = report.IsTrimmed,
             ClosedAt = ProtobufTime.ToTimestampUnlessZero(report.ClosedAtMs),
             Totals = RegisterMapper.ToTotals(report),
-        };
+            NextAfter = report.NextAfter ?? "",
+        }.WithoutEmptyFields();
     }
 
     private static string? ValidateDate(string text) =>

@@ -163,7 +163,8 @@ internal static class RegisterErrors
             ),
             ClosePeriodCommand => new(
                 OrdoErrorCode.Rejected,
-                $"This period of '{name}' was trimmed, so it cannot reopen. Use a later period."
+                $"This period of '{name}' was trimmed, here or in the cluster before a restore, so it cannot reopen. "
+                    + "Use a later period."
             ),
             _ => new(
                 OrdoErrorCode.NumberTrimmed,

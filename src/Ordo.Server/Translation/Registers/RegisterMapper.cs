@@ -51,6 +51,7 @@ internal static class RegisterMapper
             Periods = { register.Periods.Select(ToPeriod) },
             OmittedPeriodCount = (uint)register.OmittedPeriodCount,
             TrimmedThrough = register.TrimmedThrough ?? "",
+            PermanentlyClosedThrough = register.PermanentlyClosedThrough ?? "",
             LastTrimmedNumber = register.LastTrimmedNumber ?? "",
         }.WithoutEmptyFields();
 

@@ -16,7 +16,13 @@ public interface IRegistersView
 
     /// <summary>Describes one period. If the read is rejected, the report is null.</summary>
     /// <param name="limit">The most counters to list.</param>
-    (CommandStatus Status, PeriodReport? Report) DescribePeriod(string name, string period, int limit = int.MaxValue);
+    /// <param name="after">If not empty, the list starts after this series.</param>
+    (CommandStatus Status, PeriodReport? Report) DescribePeriod(
+        string name,
+        string period,
+        int limit = int.MaxValue,
+        string after = ""
+    );
 
     /// <summary>Lazily describes all counters of a register in order, without their first numbers.</summary>
     IEnumerable<PeriodDescription> EnumerateCounters(string name);

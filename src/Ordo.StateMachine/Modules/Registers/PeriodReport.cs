@@ -7,6 +7,9 @@ namespace Ordo.StateMachine;
 /// <param name="ClosedAtMs">When the period was closed, in Unix milliseconds, or 0 if that is not stored.</param>
 public sealed record PeriodReport(IReadOnlyList<PeriodDescription> Counters, bool IsTrimmed, long ClosedAtMs)
 {
+    /// <summary>The last listed series if more follow, and otherwise null.</summary>
+    public string? NextAfter { get; init; }
+
     /// <inheritdoc cref="PeriodSums.UsedCount"/>
     public int UsedCounterCount { get; init; }
 

@@ -25,6 +25,10 @@ internal sealed class PeriodSums
 
     public ulong HashSum { get; private set; }
 
+    /// <remarks>
+    /// An item of about 50 bytes is not charged. The history keeps and charges a larger <see cref="UsageBucket"/> for
+    /// the same period and user.
+    /// </remarks>
     public Dictionary<ulong, QuotaUsage> UsageByOwner { get; } = [];
 
     /// <param name="factor">1 to add a row, or -1 to take it out before its next version is added.</param>

@@ -101,7 +101,7 @@ internal sealed class PeriodTable(RecordTracker tracker)
         }
     }
 
-    /// <summary>Removes the periods that start before a day. The work does not depend on their series.</summary>
+    /// <summary>Removes the periods that start before a day. The work grows with their owners, not series.</summary>
     public void RemoveBefore(DateOnly day)
     {
         foreach (var periodStart in EnumeratePeriodStarts(default).TakeWhile(start => start < day))
@@ -110,6 +110,7 @@ internal sealed class PeriodTable(RecordTracker tracker)
             _totalsOfLargePeriods?.Remove(periodStart);
             Count -= totals.RowCount;
             tracker.AddHash(0 - totals.HashSum);
+            tracker.Work.CountRecords(totals.UsageByOwner.Count);
             foreach (var (owner, usage) in totals.UsageByOwner)
             {
                 AddCharge(owner, usage, factor: -1);

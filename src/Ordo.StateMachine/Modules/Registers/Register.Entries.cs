@@ -25,6 +25,17 @@ internal sealed partial class Register
     /// <summary>The first day of the last trimmed period, or null unless the trim has dropped the counters.</summary>
     public DateOnly? LastDroppedPeriod => Row.LastDroppedNumber is null ? null : Row.TrimmedBefore.AddDays(-1);
 
+    /// <summary>
+    /// The first day of the last period whose last numbers are unknown, or null. Either this cluster has dropped its
+    /// counters, or the cluster before a restore has. No such period may ever issue a number.
+    /// </summary>
+    public DateOnly? LastPermanentlyClosedPeriod =>
+        Row.PermanentlyClosedBefore == default || Row.PermanentlyClosedBefore <= LastDroppedPeriod
+            ? LastDroppedPeriod
+            : Row.PermanentlyClosedBefore.AddDays(-1);
+
+    public bool IsPermanentlyClosed(DateOnly periodStart) => periodStart <= LastPermanentlyClosedPeriod;
+
     public bool IsTrimmed(DateOnly periodStart) => periodStart < Row.TrimmedBefore;
 
     /// <summary>Whether a period is trimmed and has no counters. All of its numbers then count as used.</summary>

@@ -88,6 +88,13 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public long GetLastIssuedId(PeriodKey key) =>
         IsDropped(key.StartDate) ? long.MaxValue : GetOrDraftPeriod(key, owner: 0).LastIssuedId;
 
+    /// <summary>Returns the first days of the open periods that have a row, up to and including a day.</summary>
+    public IEnumerable<DateOnly> FindOpenPeriods(DateOnly through) =>
+        Periods
+            .EnumeratePeriodStarts(Row.TrimmedBefore)
+            .TakeWhile(start => start <= through)
+            .Where(start => GetClosedAtMs(start) == 0);
+
     /// <summary>Closes a period in all series, or reopens it if the time is 0.</summary>
     public void SetClosedAt(DateOnly periodStart, long closedAtMs, ulong owner)
     {
@@ -179,8 +186,8 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     public DateOnly FindNextUnusedPeriodStart()
     {
         var used = Periods.Descending.Where(static row => row.LastIssuedId >= row.StartId + row.VoidedCount);
-        var lastUsed = FindFirst(used)?.PeriodStartDate ?? LastDroppedPeriod;
-        return lastUsed is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last) : default;
+        DateOnly?[] candidates = [FindFirst(used)?.PeriodStartDate, LastPermanentlyClosedPeriod];
+        return candidates.Max() is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last) : default;
     }
 
     /// <summary>Returns the first days of the periods from a date on that have numbers, in order.</summary>
@@ -243,15 +250,10 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         }
 
         var key = GetPeriodKey(parsed.Date, parsed.Series);
-        if (IsDropped(key.StartDate))
-        {
-            return CommandStatus.PeriodTrimmed;
-        }
-
         var status = FindNumber(Periods.Find(key), parsed.Id, out number);
         if (status != CommandStatus.Ok)
         {
-            return status;
+            return IsPermanentlyClosed(key.StartDate) ? CommandStatus.PeriodTrimmed : status;
         }
 
         var hasSameText = number.Entry.IsRange || GetNumberTemplate(number).Format(number.Id) == text;

@@ -40,7 +40,8 @@ internal static class RegisterAudit
                 "sequence.close",
                 name,
                 ("throughPeriod", close.ThroughPeriodName),
-                ("issued", table.CountIssuedThrough(name, close.ThroughPeriodName))
+                ("issued", table.CountIssuedInOpenPeriods(name, close.ThroughPeriodName)),
+                ("permanent", close.IsPermanent ? true : null)
             ),
             TrimRegisterCommand trim => AuditRecord.Create(
                 "sequence.trim",

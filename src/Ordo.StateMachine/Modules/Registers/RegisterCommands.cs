@@ -291,10 +291,12 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 }
 
 /// <summary>Closes a period and all earlier ones, even if they are unused. It must have begun or be in use.</summary>
-public sealed record ClosePeriodsCommand(string RegisterName, string ThroughPeriodName) : RegisterCommand(RegisterName)
+/// <param name="IsPermanent">Whether the periods can never reopen.</param>
+public sealed record ClosePeriodsCommand(string RegisterName, string ThroughPeriodName, bool IsPermanent = false)
+    : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<ClosePeriodsCommand> Definition { get; } =
-        new(kind: 86, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()))
+        new(kind: 86, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadBool()))
         {
             RequiredFeatureLevel = FeatureLevel.Second,
         };
@@ -304,7 +306,11 @@ public sealed record ClosePeriodsCommand(string RegisterName, string ThroughPeri
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(ThroughPeriodName);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(ThroughPeriodName);
+        writer.WriteBool(IsPermanent);
+    }
 }
 
 /// <summary>

@@ -21,6 +21,9 @@ public sealed record RegisterDescription(
     /// <summary>The last period whose counters a trim has dropped, or null. No earlier period is listed.</summary>
     public string? TrimmedThrough { get; init; }
 
+    /// <summary>The last period that is <see cref="TrimmedThrough"/> or permanently closed, or null.</summary>
+    public string? PermanentlyClosedThrough { get; init; }
+
     /// <summary>The last number of <see cref="TrimmedThrough"/>, or null.</summary>
     public string? LastTrimmedNumber { get; init; }
 }

@@ -40,6 +40,12 @@ internal readonly record struct RegisterRow(
     /// <summary>When <see cref="ClosedBefore"/> was last raised, in Unix milliseconds.</summary>
     public long ClosedAtMs { get; init; }
 
+    /// <summary>
+    /// The periods that start before this day cannot reopen, because a restore has left their counters too low. It is
+    /// never later than <see cref="ClosedBefore"/>.
+    /// </summary>
+    public DateOnly PermanentlyClosedBefore { get; init; }
+
     /// <remarks>The row does not store an owner. <see cref="Register"/> charges the owner of the sequence.</remarks>
     public Charge Charge => Charge.None;
 
@@ -58,6 +64,7 @@ internal readonly record struct RegisterRow(
             writer.WriteString(LastDroppedNumber ?? "");
             writer.WriteVarUInt64((ulong)ClosedBefore.DayNumber);
             writer.WriteVarUInt64((ulong)ClosedAtMs);
+            writer.WriteVarUInt64((ulong)PermanentlyClosedBefore.DayNumber);
         }
     }
 
@@ -79,10 +86,16 @@ internal readonly record struct RegisterRow(
                 LastDroppedNumber = reader.ReadString() is { Length: > 0 } number ? number : null,
                 ClosedBefore = NumberFormatRow.ReadDate(ref reader),
                 ClosedAtMs = reader.ReadBoundedVarInt64(CommandCodec.MaxUnixTimeMs),
+                PermanentlyClosedBefore = NumberFormatRow.ReadDate(ref reader),
             };
         }
 
-        if (row.PeriodRule.Validate() is not null || (row.LastDroppedNumber is not null && !row.HasTrimmedPeriod()))
+        if (
+            row.PeriodRule.Validate() is not null
+            || (row.LastDroppedNumber is not null && !row.FollowsPeriodStart(row.TrimmedBefore))
+            || (row.PermanentlyClosedBefore != default && !row.FollowsPeriodStart(row.PermanentlyClosedBefore))
+            || row.PermanentlyClosedBefore > row.ClosedBefore
+        )
         {
             reader.MarkFailed();
         }
@@ -90,8 +103,7 @@ internal readonly record struct RegisterRow(
         return row;
     }
 
-    private bool HasTrimmedPeriod() =>
-        TrimmedBefore != default && PeriodRule.IsPeriodStartDate(TrimmedBefore.AddDays(-1));
+    private bool FollowsPeriodStart(DateOnly day) => day != default && PeriodRule.IsPeriodStartDate(day.AddDays(-1));
 }
 
 /// <summary>A format that applies from one period until the next format takes effect.</summary>

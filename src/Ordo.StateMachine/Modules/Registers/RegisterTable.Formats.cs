@@ -24,9 +24,9 @@ internal sealed partial class RegisterTable
         {
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
-        else if (register.LastDroppedPeriod is { } dropped && from <= dropped)
+        else if (register.LastPermanentlyClosedPeriod is { } closed && from <= closed)
         {
-            from = rule.GetNextPeriodStartDate(dropped);
+            from = rule.GetNextPeriodStartDate(closed);
         }
 
         var previousRows = register.FormatRows.ToList();
@@ -46,7 +46,7 @@ internal sealed partial class RegisterTable
     }
 
     private static bool IsUsed(Register register, DateOnly periodStart) =>
-        register.IsDropped(periodStart) || register.Periods.GetTotals(periodStart).UsedCount > 0;
+        register.IsPermanentlyClosed(periodStart) || register.Periods.GetTotals(periodStart).UsedCount > 0;
 
     /// <summary>Sets the format from a period on and returns null, or returns a rejection.</summary>
     private CommandResult? ScheduleFormat(Register register, string pattern, DateOnly from, CommandContext context)

@@ -13,7 +13,7 @@ internal sealed partial class RegisterTable
             return RejectPeriodName(register);
         }
 
-        if (register.IsTrimmed(periodStart))
+        if (register.IsTrimmed(periodStart) || register.IsPermanentlyClosed(periodStart))
         {
             return close.IsClosed
                 ? CommandResult.Ok(hasChanged: false)
@@ -54,21 +54,23 @@ internal sealed partial class RegisterTable
         }
 
         var closedAtMs = GetClosingTime(context);
-        var open = register
-            .Periods.EnumeratePeriodStarts(register.Row.TrimmedBefore)
-            .TakeWhile(start => start <= through)
-            .Where(start => register.GetClosedAtMs(start) == 0)
-            .ToList();
+        var open = register.FindOpenPeriods(through).ToList();
         open.ForEach(start => register.SetClosedAt(start, closedAtMs, context.OwnerUserId));
 
         // The unused periods need no rows.
-        var closesUnused = through >= register.Row.ClosedBefore && !register.IsTrimmed(through);
-        if (closesUnused)
+        var previous = register.Row;
+        var becomesPermanent = close.IsPermanent && !register.IsPermanentlyClosed(through);
+        if (through >= previous.ClosedBefore && (becomesPermanent || !register.IsTrimmed(through)))
         {
             register.Update(register.Row with { ClosedBefore = through.AddDays(1), ClosedAtMs = closedAtMs });
         }
 
-        return CommandResult.Ok(hasChanged: closesUnused || open.Count > 0);
+        if (becomesPermanent)
+        {
+            register.Update(register.Row with { PermanentlyClosedBefore = through.AddDays(1) });
+        }
+
+        return CommandResult.Ok(hasChanged: register.Row != previous || open.Count > 0);
     }
 
     private CommandResult Trim(Register register, TrimRegisterCommand trim, CommandContext context)

@@ -41,11 +41,19 @@ internal sealed partial class RegisterTable
         )
         {
             TrimmedThrough = register.LastDroppedPeriod is { } dropped ? rule.GetPeriodName(dropped) : null,
+            PermanentlyClosedThrough = register.LastPermanentlyClosedPeriod is { } last
+                ? rule.GetPeriodName(last)
+                : null,
             LastTrimmedNumber = register.Row.LastDroppedNumber,
         };
     }
 
-    public (CommandStatus Status, PeriodReport? Report) DescribePeriod(string name, string period, int limit)
+    public (CommandStatus Status, PeriodReport? Report) DescribePeriod(
+        string name,
+        string period,
+        int limit,
+        string after
+    )
     {
         if (_sequences.Find(name)?.NumberRegister is not { } register)
         {
@@ -57,10 +65,19 @@ internal sealed partial class RegisterTable
             return (CommandStatus.PeriodNotFound, null);
         }
 
-        var counters = register.Periods.EnumerateSeries(start).Take(limit).Select(row => DescribePeriod(register, row));
+        // The row without a series holds only settings if there are series, so it does not count toward the limit.
+        var rows = register
+            .Periods.EnumerateFrom(new PeriodKey(start, after))
+            .TakeWhile(row => row.PeriodStartDate == start)
+            .SkipWhile(row => after.Length > 0 && row.Series == after);
+        var hasSettings = register.HasSeries && after.Length == 0 && register.FindSharedPeriod(start) is not null;
+        var maxCount = int.CreateSaturating(limit + (hasSettings && limit > 0 ? 1L : 0));
+        var page = rows.Take(int.CreateSaturating(maxCount + 1L)).ToList();
+        var counters = page.Take(maxCount).Select(row => DescribePeriod(register, row));
         var totals = register.Periods.GetTotals(start);
         var report = new PeriodReport([.. counters], register.IsTrimmed(start), register.GetClosedAtMs(start))
         {
+            NextAfter = limit > 0 && page.Count > maxCount ? page[^2].Series : null,
             UsedCounterCount = totals.UsedCount,
             IssuedCount = totals.IssuedCount,
             VoidedCount = totals.VoidedCount,
@@ -82,14 +99,11 @@ internal sealed partial class RegisterTable
             ? register.Periods.GetTotals(start).IssuedCount
             : 0;
 
-    /// <summary>Adds up <see cref="CountIssued"/> for a period and the earlier ones that are not trimmed.</summary>
-    public long CountIssuedThrough(string name, string period) =>
+    /// <summary>Adds up <see cref="CountIssued"/> for the open periods through the given one.</summary>
+    public long CountIssuedInOpenPeriods(string name, string period) =>
         _sequences.Find(name)?.NumberRegister is { } register
         && register.Row.PeriodRule.TryParsePeriodName(period, out var through)
-            ? register
-                .Periods.EnumeratePeriodStarts(register.Row.TrimmedBefore)
-                .TakeWhile(start => start <= through)
-                .Sum(start => register.Periods.GetTotals(start).IssuedCount)
+            ? register.FindOpenPeriods(through).Sum(start => register.Periods.GetTotals(start).IssuedCount)
             : 0;
 
     public (string Name, int SeriesCount)? FindRegisterWithMostSeries()

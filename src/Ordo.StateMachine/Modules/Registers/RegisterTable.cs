@@ -238,7 +238,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
                 : null;
 
             // An application that declares the start of a period must still start after that period is trimmed.
-            if (existing != requested && !register.IsDropped(periodStart))
+            if (existing != requested && !register.IsPermanentlyClosed(periodStart))
             {
                 var existingText = existing is null ? "" : $"{name}={existing}";
                 return new SettingMismatch(ResourceSetting.PeriodStartId, existingText, $"{name}={requested}");

@@ -114,7 +114,7 @@ async Task CallRegistersAsync()
         null
     );
     var period = page.Entries.Single().Period;
-    Assert.Equal(1, (await api.GetPeriodAsync("invoices", period, null)).Counters.Single().VoidedCount);
+    Assert.Equal(1, (await api.GetPeriodAsync("invoices", period, null, null, null)).Counters.Single().VoidedCount);
     var history = await api.ListAuditRecordsAsync(null, null, name: "invoices", null, null, null, null);
     Assert.Equal("Typo", history.Records.Last().Details["reason"]);
     await api.ClosePeriodAsync("invoices", period, null, null, null, null);
