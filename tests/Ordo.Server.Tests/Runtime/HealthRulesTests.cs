@@ -39,6 +39,25 @@ public sealed class HealthRulesTests
         AssertHealth(ClusterHealth.Unavailable, "Member 3 is unreachable.", CreateInfo([Receiving, null]));
 
     [Fact]
+    public void Voters_that_only_lack_a_leader_count_as_working()
+    {
+        const string Outage = "No leader.";
+        var info = CreateInfo([Working with { Problem = Outage }, null, null, null]) with
+        {
+            BackendHealth = new(Outage),
+            Problem = Outage,
+        };
+        var cluster = CreateStatus(info, OnRaft with { IsHealthy = false, Detail = Outage });
+
+        Assert.Equal(ClusterHealth.Unavailable, HealthRules.GetHealth(cluster));
+        Assert.StartsWith(
+            "2 of 5 voters working, and a quorum needs 3. No leader. Member 3 is unreachable.",
+            HealthRules.Explain(cluster),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public void One_member_suffices_on_etcd_but_cannot_trim_the_log()
     {
         AssertHealth(ClusterHealth.Healthy, "1 of 1 members working.", CreateInfo([]), OnEtcd);

@@ -19,6 +19,12 @@ internal sealed record ClusterStatus(
     /// <summary>Whether the responding member is running. If not, it knows nothing about the others.</summary>
     public bool IsResponderRunning { get; init; }
 
+    /// <summary>
+    /// Why the responding member's Raft has no leader, or null. That is a problem of the cluster, so a member that only
+    /// reports the same reason counts as working.
+    /// </summary>
+    public string? RaftOutage { get; init; }
+
     /// <inheritdoc cref="LocalMemberInfo.FeatureLevel"/>
     public int FeatureLevel { get; init; }
 
@@ -47,28 +53,33 @@ internal sealed record ClusterStatus(
                     .OrderBy(member => member.Id)
                     .Select(member => new MemberEntry(new MemberId(member.Id), default)),
             ];
+        var raftOutage = backend.IsExternal ? null : info?.BackendHealth.Outage;
         return new(
             info is { LeaderId.IsNone: false } ? info.LeaderId.Value : null,
             info?.Term.Value ?? 0,
-            [
-                .. entries.Select(entry =>
-                    CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore, backend) with
-                    {
-                        SoftwareVersion =
-                            entry.Id == info?.SelfId
-                                ? ProductVersion.InformationalVersion
-                                : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
-                    }
-                ),
-            ],
+            [.. entries.Select(Describe)],
             backend,
             configuration?.ClusterId
         )
         {
             IsResponderRunning = info is not null,
+            RaftOutage = raftOutage,
             FeatureLevel = info?.FeatureLevel ?? 0,
             FeatureLevelObstacle = info?.FeatureLevelObstacle,
         };
+
+        ClusterMemberInfo Describe(MemberEntry entry)
+        {
+            var member = CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore, backend);
+            return member with
+            {
+                ReportedProblem = member.ReportedProblem == raftOutage ? null : member.ReportedProblem,
+                SoftwareVersion =
+                    entry.Id == info?.SelfId
+                        ? ProductVersion.InformationalVersion
+                        : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
+            };
+        }
 
         string GetApiAddress(MemberEntry entry) =>
             new[] { getHandshake(entry.Id.Value)?.ApiAddress, entry.ApiAddress }.FirstOrDefault(address =>

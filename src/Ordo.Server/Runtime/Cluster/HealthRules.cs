@@ -45,6 +45,7 @@ internal static class HealthRules
         string?[] sentences =
         [
             summary,
+            cluster.RaftOutage,
             .. cluster.Members.Select(FindProblem),
             .. cluster.Members.Select(FindDiskProblem),
             FindTrimmingAdvice(cluster),
