@@ -8,7 +8,7 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Topics;
 
 /// <summary>
-/// <c>ordo topic publish NAME</c>: publishes a text, or each line of standard input, and prints the offsets.
+/// <c>ordo topic publish NAME</c>: publishes a text, a file or each line of standard input, and prints the offsets.
 /// </summary>
 internal static class TopicPublishCommand
 {
@@ -18,11 +18,12 @@ internal static class TopicPublishCommand
         var text = new Argument<string?>("text")
         {
             Description =
-                "The message. If you omit it, each line of standard input is published as one message, without the "
-                + "line ending.",
+                "The message. Without it and --file, each line of standard input is published as one message, without "
+                + "the line ending.",
             HelpName = "TEXT",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        var file = RawData.CreateFileOption("the exact bytes of one message");
         var key = CommonOptions.IdempotencyKey(
             "An idempotency key. Repeating the command with the same key publishes nothing new during the "
                 + "topic's key retention, which is 7 days by default. "
@@ -57,12 +58,14 @@ internal static class TopicPublishCommand
                 + "duplicate.",
             "ordo topic publish events \"The shop is open\"",
             "ordo topic publish events --content-type application/json < events.jsonl",
+            "ordo topic publish scans --file scan.pdf --content-type application/pdf",
             "ordo topic publish events \"Order 4711 is paid\" --key paid-4711 --header tenant=acme",
             "ordo topic publish events \"The third message\" --expected-offset 3"
         )
         {
             name,
             text,
+            file,
             key,
             contentType,
             headers,
@@ -72,6 +75,17 @@ internal static class TopicPublishCommand
         };
         command.SetAction(async parsed =>
         {
+            var message = (parsed.GetValue(text), parsed.GetValue(file)) switch
+            {
+                (null, null) => (ReadOnlyMemory<byte>?)null,
+                ({ } given, null) => Encoding.UTF8.GetBytes(given),
+                (null, { } path) => RawData.ReadFile(
+                    path,
+                    TopicRules.MaxMessageBytes,
+                    "1 MB, which is the limit for a message"
+                ),
+                _ => throw CommandException.Usage("Specify TEXT or --file, but not both."),
+            };
             var template = new NewMessage(default, parsed.GetValue(contentType) ?? "")
             {
                 Headers = ParseHeaders(parsed.GetValue(headers) ?? []),
@@ -84,9 +98,9 @@ internal static class TopicPublishCommand
                 template,
                 parsed.GetValue(expectedOffset)
             );
-            if (parsed.GetValue(text) is { } message)
+            if (message is { } data)
             {
-                await publisher.PublishAsync([Encoding.UTF8.GetBytes(message)], parsed.GetValue(key));
+                await publisher.PublishAsync([data], parsed.GetValue(key));
             }
             else
             {

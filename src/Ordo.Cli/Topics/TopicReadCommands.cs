@@ -15,7 +15,8 @@ internal static class TopicReadCommands
                 + "--json, each line is a whole message with its headers. By default, reading starts at the oldest "
                 + "retained message.",
             "ordo topic read events",
-            "ordo topic read events --since 2h --limit 100"
+            "ordo topic read events --since 2h --limit 100",
+            "ordo topic read scans --offset 7 --raw > scan.pdf"
         );
         return WithReadAction(command, isWatching: false);
     }
@@ -40,19 +41,41 @@ internal static class TopicReadCommands
         var start = new StartOptions(command);
         var limit = CreateLimitOption();
         var mustExist = CommonOptions.MustExist("topic");
+        var raw = new Option<bool>("--raw")
+        {
+            Description = "Print only the data of the first message. A file or a pipe receives the exact bytes.",
+        };
         command.Add(name);
         command.Add(limit);
         if (isWatching)
         {
             command.Add(mustExist);
         }
+        else
+        {
+            command.Add(raw);
+            command.RejectCombination(raw, limit);
+        }
 
         command.SetAction(async parsed =>
         {
+            var isRaw = parsed.GetValue(raw);
+            if (isRaw && parsed.WantsJson)
+            {
+                throw CommandException.Usage("Specify --raw or --json, but not both.");
+            }
+
             using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
             using var run = new TopicReadRun(parsed, topic, isWatching, parsed.GetValue(limit));
-            await run.ReadAsync(start.Parse(parsed), mustExist: !isWatching || parsed.GetValue(mustExist));
+            if (isRaw)
+            {
+                await run.PrintFirstDataAsync(start.Parse(parsed));
+            }
+            else
+            {
+                await run.ReadAsync(start.Parse(parsed), mustExist: !isWatching || parsed.GetValue(mustExist));
+            }
         });
         return command;
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Consumers;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -36,6 +37,18 @@ internal sealed class TopicReadRun(ParseResult parsed, ITopic topic, bool isWatc
             var cursor = page.NextCursor;
             page = await RetryWhileWatchingAsync(() => topic.ReadAsync(cursor, PageSize, LongPollTime));
         }
+    }
+
+    /// <summary>Prints the data of the first message, and nothing else.</summary>
+    public async Task PrintFirstDataAsync(TopicStart requestedStart)
+    {
+        var (start, _) = await BeginAsync(requestedStart, mustExist: true);
+        if ((await topic.ReadAsync(start, 1)).Messages is not [var message, ..])
+        {
+            throw new CommandException($"The topic '{topic.Name}' has no message there. Choose an earlier start.");
+        }
+
+        RawData.Print(message.Data.Span);
     }
 
     /// <param name="acknowledges">Whether to acknowledge each page after printing it.</param>

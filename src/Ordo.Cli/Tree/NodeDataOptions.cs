@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
@@ -8,8 +9,6 @@ namespace Ordo.Cli.Tree;
 /// <summary>The sources of a node's data: the argument <c>DATA</c>, a file or standard input.</summary>
 internal sealed class NodeDataOptions(bool defaultsToStandardInput)
 {
-    private const string StandardInputName = "-";
-
     public Argument<string?> TextArgument { get; } =
         new("data")
         {
@@ -18,15 +17,7 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
             Arity = ArgumentArity.ZeroOrOne,
         };
 
-    public Option<string> FileOption { get; } =
-        new("--file")
-        {
-            Description = "Read the data from this file, or from standard input if FILE is '-'.",
-            HelpName = "FILE",
-            CustomParser = CliOptions.CreateValidatingParser(static file =>
-                string.IsNullOrEmpty(file) ? "--file must not be empty" : null
-            ),
-        };
+    public Option<string> FileOption { get; } = RawData.CreateFileOption("the data");
 
     /// <exception cref="CommandException">The arguments conflict, or the data is missing or too large.</exception>
     public ReadOnlyMemory<byte> Read(ParseResult parsed)
@@ -50,20 +41,13 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
         }
 
         // Without this check, an unset variable in a script would erase the node's data.
-        return ReadFile(StandardInputName) is { IsEmpty: false } data
+        return ReadFile(RawData.StandardInputName) is { IsEmpty: false } data
             ? data
             : throw CommandException.Usage(
                 "No data was given, and standard input is empty. To erase the node's data, pass '' as DATA."
             );
     }
 
-    private static ReadOnlyMemory<byte> ReadFile(string file)
-    {
-        using var input = file == StandardInputName ? Console.OpenStandardInput() : File.OpenRead(file);
-        var buffer = new byte[TreeRules.MaxDataBytes + 1];
-        var length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-        return length <= TreeRules.MaxDataBytes
-            ? buffer.AsMemory(0, length)
-            : throw new CommandException("The data exceeds 1 MiB, which is the limit for a node.");
-    }
+    private static ReadOnlyMemory<byte> ReadFile(string file) =>
+        RawData.ReadFile(file, TreeRules.MaxDataBytes, "1 MiB, which is the limit for a node");
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
@@ -151,19 +150,9 @@ internal static class NodeReadCommands
         {
             JsonOutput.Print(node.ToProto());
         }
-        else if (Console.IsOutputRedirected)
-        {
-            using var output = StandardOutput.OpenStream();
-            output.Write(node.Data.Span);
-        }
         else
         {
-            // Another user may have written the data, so it must not be able to control the terminal.
-            using var text = new StringReader(Encoding.UTF8.GetString(node.Data.Span));
-            while (text.ReadLine() is { } line)
-            {
-                Console.Out.WriteLine(LineSanitizer.Sanitize(line));
-            }
+            RawData.Print(node.Data.Span);
         }
     }
 
