@@ -80,6 +80,9 @@ public enum CommandStatus
     /// <summary>The user does not have the binding.</summary>
     BindingNotFound = 30,
 
+    /// <summary>The user does not have the <see cref="UpdateUserCommand.ExpectedRules"/>.</summary>
+    PermissionsChanged = 31,
+
     /// <summary>
     /// The sequence does not exist. From feature level 2, the payload is <see cref="DeletedSequence"/> for a deleted
     /// one.

@@ -142,6 +142,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
 
         var report = await RunAsync($"seq report {sequence} --period 2025-03-01");
         Assert.InRange(report.Count, 50, 70);
+        Assert.Contains(report, line => line.Contains("Only the first 50 are listed.", StringComparison.Ordinal));
         Assert.Contains(report, line => line.StartsWith("All 200 series: 200 issued", StringComparison.Ordinal));
         Assert.InRange((await RunAsync($"seq report {sequence} --period 2025-03-01 --all")).Count, 200, 220);
         Assert.InRange((await RunAsync($"seq get {sequence}")).Count, 20, 35);

@@ -2,6 +2,7 @@ using Google.Protobuf.WellKnownTypes;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Features;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Audit;
@@ -39,7 +40,7 @@ internal static class AuditCommand
             var historyStart = await FindHistoryStartAsync(client, filter.Name);
             if (!parsed.WantsJson || historyStart is not null)
             {
-                StandardError.WriteLine(AuditText.DescribeHistoryStart(historyStart));
+                StandardError.WriteLine(AuditSummary.DescribeHistoryStart(historyStart));
             }
 
             await foreach (var record in ListRecordsAsync(client, filter))
@@ -52,14 +53,14 @@ internal static class AuditCommand
 
     /// <summary>Returns the time before which records have expired, or null if none has.</summary>
     /// <param name="name">A name that the user may read, or an empty string if the user may read the whole log.</param>
-    public static async Task<DateTimeOffset?> FindHistoryStartAsync(OrdoClient client, string name)
+    public static async Task<Timestamp?> FindHistoryStartAsync(OrdoClient client, string name)
     {
         var page = await client.ReadInvoker.InvokeReadAsync(
             static (member, request, call) => member.Audit.ListAuditRecordsAsync(request, call),
             new Proto.ListAuditRecordsRequest { Name = name, Limit = 1 },
             CancellationToken.None
         );
-        return page.HistoryStart?.ToDateTimeOffset();
+        return page.HistoryStart;
     }
 
     public static IAsyncEnumerable<Proto.AuditRecord> ListRecordsAsync(

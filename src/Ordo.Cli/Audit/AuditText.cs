@@ -1,6 +1,7 @@
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.Primitives;
+using Ordo.Server.Features;
 using Ordo.Server.Json;
 using Proto = Ordo.Protocol.V1;
 
@@ -13,19 +14,10 @@ internal static class AuditText
     public const string EntryHeader =
         "number            date        kind      time                      user         details";
 
-    public static string DescribeHistoryStart(DateTimeOffset? start) =>
-        start is null
-            ? "The audit log starts with the creation of the cluster."
-            : $"The audit log starts at {JsonOutput.FormatTime(start)}. Older records have expired.";
-
-    /// <summary>Returns the user, followed by the subject of its token if there is one.</summary>
-    public static string FormatPerson(string? user, string? subject) =>
-        string.IsNullOrEmpty(subject) ? user ?? "-" : $"{user} ({Quote(subject)})";
-
     public static string Format(Proto.AuditRecord record)
     {
         var time = JsonOutput.FormatTime(record.Time.ToDateTimeOffset());
-        var name = record.Name.Length > 0 ? Quote(record.Name) : "-";
+        var name = record.Name.Length > 0 ? AuditSummary.QuoteIfAmbiguous(record.Name) : "-";
         var details = FormatDetails(
             record
                 .Details.Select(detail => (detail.Key, (string?)detail.Value))
@@ -41,8 +33,8 @@ internal static class AuditText
         var isVoid = entry.Kind == NumberKind.Void;
         var time = JsonOutput.FormatTime(isVoid ? entry.VoidedAt : entry.CreatedAt);
         var user = isVoid
-            ? FormatPerson(entry.VoidedBy, entry.VoidedBySubject)
-            : FormatPerson(entry.CreatedBy, entry.CreatedBySubject);
+            ? AuditSummary.FormatPerson(entry.VoidedBy, entry.VoidedBySubject)
+            : AuditSummary.FormatPerson(entry.CreatedBy, entry.CreatedBySubject);
         var date = JsonOutput.FormatDate(entry.Date) ?? "-";
         var kind = ApiJson.GetName(entry.Kind);
         var details = FormatDetails([
@@ -61,12 +53,8 @@ internal static class AuditText
     private static string FormatDetails(IEnumerable<(string Name, string? Value)> details) =>
         string.Join(
             ' ',
-            details.Where(detail => detail.Value is not null).Select(detail => $"{detail.Name}={Quote(detail.Value!)}")
+            details
+                .Where(detail => detail.Value is not null)
+                .Select(detail => $"{detail.Name}={AuditSummary.QuoteIfAmbiguous(detail.Value!)}")
         );
-
-    /// <summary>Quotes a user's text as in CSV, so that it cannot pass for another field.</summary>
-    private static string Quote(string text) =>
-        text.Any(character => char.IsWhiteSpace(character) || character is '"' or '=')
-            ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
-            : text;
 }

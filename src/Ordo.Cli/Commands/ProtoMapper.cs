@@ -20,6 +20,7 @@ internal static partial class ProtoMapper
     [MapperIgnoreTarget(nameof(Proto.Sequence.NextId))]
     public static partial Proto.Sequence ToProto(this SequenceInfo source);
 
+    [MapperIgnoreTarget(nameof(Proto.AdvanceSequenceResponse.ClosedPeriod))]
     public static partial Proto.AdvanceSequenceResponse ToProto(this AdvanceResult source);
 
     public static partial Proto.RegisterEntry ToProto(this RegisterEntry source);

@@ -165,8 +165,8 @@ public enum OrdoErrorCode
     /// <remarks>Check the path, or create the missing node.</remarks>
     NodeNotFound = 29,
 
-    /// <summary>The node or its ACL does not have the expected version.</summary>
-    /// <remarks>Read the node again, and retry with its current version.</remarks>
+    /// <summary>The node or its ACL does not have the expected version, or the user has other permissions.</summary>
+    /// <remarks>Read the node or the user again, and then retry.</remarks>
     VersionMismatch = 30,
 
     /// <summary>

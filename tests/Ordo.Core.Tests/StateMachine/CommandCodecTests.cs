@@ -174,6 +174,14 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
+    public void Only_a_conditional_update_of_a_user_needs_the_second_level()
+    {
+        var update = new UpdateUserCommand("a", QuotaPercent: 1);
+        Assert.Equal(FeatureLevel.Initial, update.RequiredFeatureLevel);
+        Assert.Equal(FeatureLevel.Second, (update with { ExpectedRules = [] }).RequiredFeatureLevel);
+    }
+
+    [Fact]
     public void Lease_and_lock_command_encoding_matches_the_documented_format()
     {
         AssertEncodingAfterHeader("7000" + "D00F" + "00", new CreateLeaseCommand(1000));

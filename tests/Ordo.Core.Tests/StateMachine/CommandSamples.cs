@@ -77,6 +77,8 @@ internal static class CommandSamples
             new SweepLocksCommand(),
             new DeleteLockReservationsCommand(Name),
             new SweepTreeCommand(),
+            new UpdateTreeCommand([new CheckNode("/a", int.MinValue, MaxInt64)], AclIdentity.Anyone),
+            new UpdateUserCommand(Name) { ExpectedRules = [new(Permission.Read, Name)] },
             new UpdateTreeCommand([new SetNodeAcl("/a", Acl, int.MinValue)], AclIdentity.Anyone),
             new UpdateTreeCommand(
                 [

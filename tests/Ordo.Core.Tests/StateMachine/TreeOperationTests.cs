@@ -32,6 +32,19 @@ public sealed class TreeOperationTests
         Assert.All(operations, operation => Assert.Equal(expected, _driver.Restart().UpdateTree(operation).Status));
     }
 
+    [Fact]
+    public void A_check_of_the_creation_detects_a_recreated_node()
+    {
+        var created = _driver.UpdateTree(new CreateNode("/a", null)).GetPayload<UpdatedTree>().Results[0].Stat;
+        var check = new CheckNode("/a", created.Version, created.CreatedPosition);
+        Assert.Equal(FeatureLevel.Second, new UpdateTreeCommand([check], AclIdentity.Anyone).RequiredFeatureLevel);
+        Assert.Equal(CommandStatus.Ok, _driver.UpdateTree(check).Status);
+
+        _driver.ChangeTree(new DeleteNode("/a"), new CreateNode("/a", null));
+
+        Assert.Equal(CommandStatus.NodeVersionMismatch, _driver.UpdateTree(check).Status);
+    }
+
     [Theory]
     [InlineData("a")]
     [InlineData("/a\0")]

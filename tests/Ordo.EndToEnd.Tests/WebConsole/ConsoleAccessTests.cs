@@ -73,9 +73,9 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
 
         await console.Link("Periods and history").ClickAsync();
         await console.Link("Report for 2026").ClickAsync();
-        await console.ShowsAsync("2026/1 2026/1000000 1 0 999,999 0");
+        await console.ShowsAsync("2026/1 2026/1000000 1 0 999999 0");
         await console.ShowsAsync("The audit log starts with the creation of the cluster");
-        await console.ShowsAsync("The audit log shows no purge");
+        await console.ShowsAsync("changes after closing) none");
         await console.AssertAccessibleAsync();
         await console.Page.EmulateMediaAsync(new() { Media = Media.Print });
         await Expect(console.Header).ToBeHiddenAsync();
@@ -135,8 +135,13 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         {
             await shop.GoToAsync(view);
             await shop.ShowsAsync(text);
-            await Expect(shop.Main.GetByRole(AriaRole.Button).Filter(new() { HasNotText = "Go to" }))
+            await Expect(
+                    shop.Main.GetByRole(AriaRole.Button)
+                        .Filter(new() { HasNotText = "Go to" })
+                        .Filter(new() { HasNotText = "Download" })
+                )
                 .ToHaveCountAsync(0);
+            await Expect(shop.Button("Download backup")).ToBeHiddenAsync();
         }
 
         await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Quota", "10"));
@@ -164,6 +169,74 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
             .SendAsync(HttpMethod.Delete, "v1/users/shop", ("Authorization", $"Bearer {token}"));
         await console.SubmitAsync();
         await Expect(console.Dialog).ToContainTextAsync("no user");
+    }
+
+    [Fact]
+    public async Task Permissions_need_one_line_each_and_do_not_overwrite_those_of_another_admin()
+    {
+        await using var console = await OpenAsync("users");
+        var token = await CreateUserAsync(console, ("Name", "boss"));
+        await CreateUserAsync(console, ("Name", "shop"), ("Read", "a.*"), ("Write", "b.*"));
+        await console.Button("Edit shop").ClickAsync();
+        foreach (var line in new[] { "/app /shared", "/app,/shared", "\"/app\" \"/shared\"" })
+        {
+            await console.SubmitAsync(("Read", line));
+            await console.RejectsAsync($"Read: invalid entry '{line}'. Put each entry on its own line.");
+        }
+
+        await RunShellAsync(
+            $$$"""curl -fsS -X PATCH -H "Authorization: Bearer $ORDO_TOKEN" {{{Address}}}/v1/users/shop """
+                + """-d '{"permissions":{"read":["a."]}}'""",
+            token
+        );
+        await console.SubmitAsync(("Read", "/app\n\"/my app\""));
+        await console.RejectsAsync("Someone else has made a change");
+        await console.Button("Reload").ClickAsync();
+        await Expect(console.Dialog.GetByLabel("Write")).ToHaveValueAsync("");
+        await console.SubmitAsync();
+        await console.ShowsAsync("shop read /app \"/my app\" token");
+    }
+
+    [Fact]
+    public async Task Users_with_few_permissions_get_their_actions_and_the_reason_for_an_empty_view()
+    {
+        await CallAsync("POST sequences/tickets/next");
+        await using var console = await OpenAsync("users");
+        await CreateUserAsync(console, ("Name", "boss"));
+        var shop = await CreateUserAsync(console, ("Name", "shop"), ("Read", "shop.*"));
+        await console.Button("Create user").ClickAsync();
+        await console.Dialog.GetByLabel("May download backups").CheckAsync();
+        await console.SubmitAsync(("Name", "nightly"));
+        var nightly = await console.Dialog.Locator("pre").InnerTextAsync();
+        await console.Button("Close").ClickAsync();
+
+        await console.Button("Sign out").ClickAsync();
+        await console.SignInAsync(nightly);
+        await console.GoToAsync("sequences");
+        await console.ShowsAsync("nightly lacks the read permission");
+        await console.GoToAsync("overview");
+        Assert.NotEmpty(File.ReadAllBytes(await console.DownloadAsync("Download backup")));
+
+        await console.Button("Sign out").ClickAsync();
+        await console.SignInAsync(shop);
+        foreach (var view in new[] { "sequences", "topics", "locks" })
+        {
+            await console.GoToAsync(view);
+            await console.ShowsAsync($"{view} that you may read match. The user shop has the read permission only on");
+        }
+    }
+
+    [Fact]
+    public async Task Commands_for_the_next_number_send_the_token()
+    {
+        await CallAsync("POST sequences/tickets/next");
+        await using var console = await OpenAsync("users");
+        var token = await CreateUserAsync(console, ("Name", "boss"));
+        await console.GoToAsync("sequences/tickets");
+        var commands = console.Card("Request the next number").Locator("pre");
+
+        Assert.Matches("\"first\":2,", await RunShellAsync(await commands.First.InnerTextAsync(), token));
+        Assert.Equal("3", await RunShellAsync(await commands.Last.InnerTextAsync(), token));
     }
 
     [Fact]

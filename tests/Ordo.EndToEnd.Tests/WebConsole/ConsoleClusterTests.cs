@@ -95,6 +95,30 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
     }
 
     [Fact]
+    public async Task Removed_member_does_not_judge_the_cluster_and_a_survivor_counts_itself()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(4);
+        var (removed, survivor) = (cluster.GetMemberClient(4), cluster.GetMemberClient(1));
+        await using (var console = await ConsolePage.OpenAsync(chromium, removed.ApiAddress, ""))
+        {
+            await console.ShowsAsync("4 of 4 voters working");
+            string[] remove = ["cluster", "remove", "4", "--yes", "--server", survivor.ApiAddress];
+            (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, remove)).AssertSuccess();
+            await console.ShowsAsync("This member was removed");
+            await console.ShowsAsync("Health Unknown");
+            await console.ShowsAsync("Try member 1.");
+            await Expect(console.Main).Not.ToContainTextAsync("voters working");
+        }
+
+        await using var other = await ConsolePage.OpenAsync(chromium, survivor.ApiAddress, "");
+        await other.ShowsAsync("Healthy Quorum 3 of 3 voters working");
+        await cluster.KillMemberAsync(2);
+        await cluster.KillMemberAsync(3);
+        await other.ShowsAsync("1 of 3 voters working, and a quorum needs 2. No leader is known.");
+        await other.ShowsAsync("Unavailable Quorum 1 of 3 voters working");
+    }
+
+    [Fact]
     public async Task Operator_can_sign_in_without_a_quorum_and_the_console_recovers_without_a_reload()
     {
         const string Token = "a-token-of-more-than-20";

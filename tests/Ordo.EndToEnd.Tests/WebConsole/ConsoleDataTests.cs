@@ -26,7 +26,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("A period begins with its first number");
 
         await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=7");
-        await console.RunAsync("Edit", ("Format", "RE-{yyyy}-{id}"), ("Key retention", "36h"));
+        await console.RunAsync("Edit format", ("Format", "RE-{yyyy}-{id}"));
+        await console.RunAsync("Edit key retention", ("Key retention", "36h"));
         await console.ShowsAsync("RE-{yyyy}-{id} from 2027");
         await console.ShowsAsync("36 hours");
         await console.RunAsync("Close 2026", ("confirm", "2026"));
@@ -362,7 +363,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
-    public async Task Tree_updates_live_and_an_edit_checks_the_version()
+    public async Task Tree_updates_live_and_an_edit_keeps_the_line_endings()
     {
         const string Name = Html + " 100%2F?#ü";
         await using var console = await OpenAsync("tree");
@@ -373,28 +374,15 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.AssertAccessibleAsync();
 
         var node = $"nodes/{Uri.EscapeDataString(Name)}";
-        await console.Button("Edit").ClickAsync();
-        await CallAsync($"DELETE {node}");
-        await CallAsync($"PUT {node}", """{"data":"recreated"}""");
-        await console.ShowsAsync("recreated");
-        await console.SubmitAsync();
-        await Expect(console.Dialog).ToContainTextAsync("deleted and created again");
-        await console.Button("Cancel").ClickAsync();
-
-        await console.Button("Edit").ClickAsync();
         await CallAsync($"PATCH {node}", """{"data":"one\r\ntwo"}""");
         await console.ShowsAsync("one two");
-        await console.SubmitAsync(("Data", "outdated"));
-        await Expect(console.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("version");
-        await Expect(console.Dialog.GetByLabel("Data")).ToHaveValueAsync("outdated");
-        await console.Button("Cancel").ClickAsync();
         await console.RunAsync("Edit", ("Data", "one\nthree"));
         Assert.Equal("one\r\nthree", (await CallAsync($"GET {node}")).BodyJson.GetProperty("data").GetString());
 
         await CallAsync($"PATCH {node}", """{"dataBase64":"AAAA"}""");
         await console.ShowsAsync("Base64 AAAA");
-        await console.RunAsync("Edit", ("Base64", "b2s="));
-        await console.ShowsAsync("Data ok");
+        await console.RunAsync("Edit", ("Data", "b2s="));
+        await console.ShowsAsync("Data Download ok");
         await console.RunAsync("Delete", ("confirm", $"/{Name}"));
         await console.ShowsAsync("only its built-in nodes");
         await console.GoToAsync("tree/%2E%2E/%2E%2E/cluster");

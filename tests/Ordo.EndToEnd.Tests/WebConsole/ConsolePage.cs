@@ -81,9 +81,16 @@ internal sealed class ConsolePage(IPage page, string baseUrl) : IAsyncDisposable
         await Dialog.Locator("button.primary").ClickAsync();
     }
 
+    /// <summary>Waits until the open dialog shows an error that contains the text.</summary>
+    public Task RejectsAsync(string text) => Expect(Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync(text);
+
     /// <summary>Runs the action of a button, and returns the path of the file that it downloads.</summary>
     public async Task<string> DownloadAsync(string button) =>
         await (await page.RunAndWaitForDownloadAsync(() => RunAsync(button))).PathAsync();
+
+    /// <summary>Returns the file that a button downloads without a dialog.</summary>
+    public async Task<byte[]> DownloadBytesAsync(string button) =>
+        File.ReadAllBytes(await (await page.RunAndWaitForDownloadAsync(() => Button(button).ClickAsync())).PathAsync());
 
     /// <summary>Checks the view with axe and for overflow, on a light desktop and on a dark phone.</summary>
     public async Task AssertAccessibleAsync()

@@ -20,6 +20,7 @@ public sealed class ClientCoverageTests
         // Only the CLI and the console need reports, files of numbers and this preview.
         ["AuditService.ListAuditRecords"] = "TopicService.ReadMessages",
         ["RegisterService.CheckNumbers"] = "RegisterService.ListEntries",
+        ["RegisterService.GetReport"] = "RegisterService.GetPeriod",
         ["SequenceService.PreviewAdvance"] = "SequenceService.GetSequence",
     };
 

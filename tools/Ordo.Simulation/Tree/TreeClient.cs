@@ -32,7 +32,7 @@ internal sealed class TreeClient : SimulatedClient
         : base(world, number)
     {
         _treeChecker = world.Checkers.LockCheckers!.TreeChecker;
-        _workload = new TreeWorkload(Random, _treeChecker);
+        _workload = new TreeWorkload(Random, _treeChecker, world.InitialFeatureLevel);
         _identity = TreeWorkload.GetIdentity(number);
         _passwordHash = [.. Enumerable.Repeat((byte)number, LeaseRules.PasswordHashLength)];
         _watchChecker = CreateWatchChecker();

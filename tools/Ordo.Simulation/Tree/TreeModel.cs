@@ -88,7 +88,11 @@ internal sealed class TreeModel(
             SetNodeAcl set => CheckAccess(node, NodePermissions.Admin, identity)
                 ?? CheckVersion(set.ExpectedAclVersion, node!.Stat.AclVersion),
             CheckNode check => CheckAccess(node, NodePermissions.Read, identity)
-                ?? CheckVersion(check.ExpectedVersion, node!.Stat.Version),
+                ?? CheckVersion(check.ExpectedVersion, node!.Stat.Version)
+                ?? FailIf(
+                    check.ExpectedCreatedPosition is { } created && created != node!.Stat.CreatedPosition,
+                    CommandStatus.NodeVersionMismatch
+                ),
             _ => throw new UnreachableException(),
         };
     }

@@ -7,7 +7,8 @@ namespace Ordo.Simulation;
 /// Generates random operations and watches. It keeps the tree small, so that they often meet at a node.
 /// </summary>
 /// <param name="checker">Provides the current nodes, so that many operations succeed.</param>
-internal sealed class TreeWorkload(SeededRandom random, TreeChecker checker)
+/// <param name="featureLevel">The lowest feature level that the cluster has during the run.</param>
+internal sealed class TreeWorkload(SeededRandom random, TreeChecker checker, int featureLevel)
 {
     private const int TargetNodeCount = 16;
     private const int MaxParentPathLength = 16;
@@ -47,8 +48,16 @@ internal sealed class TreeWorkload(SeededRandom random, TreeChecker checker)
             < 5 when checker.Nodes.Count < TargetNodeCount => GenerateCreate(sharedPath ?? PickNewPath()),
             < 6 => new DeleteNode(sharedPath ?? PickExistingPath(), PickVersion()),
             < 9 => new SetNodeData(sharedPath ?? PickExistingPath(), PickData(), PickVersion()),
-            _ => new CheckNode(sharedPath ?? PickExistingPath(), PickVersion()),
+            _ => GenerateCheck(sharedPath ?? PickExistingPath()),
         };
+
+    /// <remarks>Another client may recreate the node before the check is applied.</remarks>
+    private CheckNode GenerateCheck(string path)
+    {
+        var checksCreation = featureLevel >= FeatureLevel.Second && random.NextBool(0.5);
+        var position = checker.Nodes.TryGetValue(path, out var node) ? node.Stat.CreatedPosition : 0;
+        return new CheckNode(path, PickVersion(), checksCreation ? position : null);
+    }
 
     private CreateNode GenerateCreate(string path)
     {

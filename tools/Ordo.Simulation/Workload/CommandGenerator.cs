@@ -490,6 +490,7 @@ internal sealed partial class CommandGenerator
             KeepsOldTokens = PickOneOf<bool?>(null, true, false),
             Bind = _random.NextBool(0.5) ? PickBinding() : null,
             Unbind = _random.NextBool(0.2) ? PickBinding() : null,
+            ExpectedRules = _random.NextBool(0.2) ? PickRules() : null,
         };
 
     private IdentityBinding PickBinding() => new("https://issuer", "ordo", "groups", $"group.{_random.Next(3)}");

@@ -20,7 +20,7 @@ internal static class AuditOperations
             ? null
             : $"Invalid after {ClientInputText.QuoteAndTruncate(after)}. Use the nextAfter of the previous page.";
 
-    private static OperationResult<ListAuditRecordsResponse> ReadPage(
+    public static OperationResult<ListAuditRecordsResponse> ReadPage(
         ListAuditRecordsRequest request,
         IStateView state,
         OperationCall call

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Google.Protobuf.WellKnownTypes;
+using Ordo.Server.Json;
 using Ordo.Server.Options;
 using Ordo.StateMachine;
 
@@ -45,6 +47,19 @@ internal static class AuditSummary
 
         string? Get(string name) => details.GetValueOrDefault(name);
     }
+
+    public static string DescribeHistoryStart(Timestamp? start) =>
+        start is null
+            ? "The audit log starts with the creation of the cluster."
+            : $"The audit log starts at {TimeText.Format(start)}. Older records have expired.";
+
+    /// <summary>Returns the user, followed by the subject of its token if there is one.</summary>
+    public static string FormatPerson(string? user, string? subject) =>
+        string.IsNullOrEmpty(subject) ? user ?? "-" : $"{user} ({QuoteIfAmbiguous(subject)})";
+
+    /// <summary>Quotes a user's text as in CSV, so that it cannot pass for another field.</summary>
+    public static string QuoteIfAmbiguous(string text) =>
+        text.Any(character => char.IsWhiteSpace(character) || character is '"' or '=') ? Quote(text) : text;
 
     /// <summary>Returns null for a default, and for a detail that the first sentence contains.</summary>
     private static string? DescribeDetail(AuditRecord record, string name, string value) =>

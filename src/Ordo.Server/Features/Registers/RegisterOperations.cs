@@ -61,6 +61,13 @@ internal static class RegisterOperations
         Read = (request, state, _) => ReadPeriod(request, state),
     };
 
+    public static readonly ActionOperation<GetReportRequest, GetReportResponse> GetReport = new(Permission.Read)
+    {
+        Target = request => request.Name,
+        Validate = request => SequenceRules.ValidateName(request.Name),
+        Run = MemberReport.RunAsync,
+    };
+
     public static readonly ActionOperation<CheckNumbersRequest, CheckNumbersResponse> CheckNumbers = new(
         Permission.Read
     )
@@ -112,7 +119,7 @@ internal static class RegisterOperations
             : CommandErrors.FromResult(result, command);
     }
 
-    private static OperationResult<GetPeriodResponse> ReadPeriod(GetPeriodRequest request, IStateView state)
+    public static OperationResult<GetPeriodResponse> ReadPeriod(GetPeriodRequest request, IStateView state)
     {
         var limit = request.HasLimit ? ToInt32(request.Limit) : int.MaxValue;
         var (status, report) = state.Registers.DescribePeriod(request.Name, request.Period, limit, request.After);

@@ -43,6 +43,7 @@ internal static class RegisterRoutes
             Route(Get, "/v1/sequences/{name}/preview", RegisterOperations.Preview),
             Route(Post, "/v1/sequences/{name}/void", RegisterOperations.Void),
             Route(Get, "/v1/sequences/{name}/periods/{period}", RegisterOperations.GetPeriod),
+            Route(Get, "/v1/sequences/{name}/periods/{period}/report", RegisterOperations.GetReport),
             Route(Post, "/v1/sequences/{name}/periods/{period}/close", RegisterOperations.ClosePeriod),
             Route(Post, "/v1/sequences/{name}/periods/{period}/reopen", RegisterOperations.ReopenPeriod),
             Route(Post, "/v1/sequences/{name}/close", RegisterOperations.ClosePeriods),

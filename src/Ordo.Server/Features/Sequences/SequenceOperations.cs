@@ -182,9 +182,18 @@ internal static class SequenceOperations
 
         var command = ToPreviewedCommand(request);
         var result = state.Sequences.PreviewAdvance(command.Name, command.AfterNumber);
-        return result.Status == CommandStatus.Ok
-            ? SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>())
-            : CommandErrors.FromResult(result, command);
+        if (result.Status != CommandStatus.Ok)
+        {
+            return CommandErrors.FromResult(result, command);
+        }
+
+        var preview = SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>());
+        if (state.Registers.FindClosedPeriodsToRaise(command.Name, [command.AfterNumber]) is [var period])
+        {
+            preview.ClosedPeriod = period;
+        }
+
+        return preview;
     }
 
     private static OperationResult<NextResponse> FindKey(string name, string key, IStateView state)

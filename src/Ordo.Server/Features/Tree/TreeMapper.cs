@@ -122,7 +122,8 @@ internal static class TreeMapper
             ),
             { Check: { } check } => new CheckNode(
                 check.Path,
-                ToVersion(check.HasExpectedVersion, check.ExpectedVersion)
+                ToVersion(check.HasExpectedVersion, check.ExpectedVersion),
+                check.HasExpectedCreatedPosition ? check.ExpectedCreatedPosition : null
             ),
             _ => new CheckNode("", TreeRules.AnyVersion), // Validation rejects an operation without a kind.
         };

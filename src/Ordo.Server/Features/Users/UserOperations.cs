@@ -72,6 +72,7 @@ internal static class UserOperations
                 request.OldTokens == OldTokenAction.Unspecified ? null : request.OldTokens == OldTokenAction.Keep,
             Bind = ToBinding(request.Bind),
             Unbind = ToBinding(request.Unbind),
+            ExpectedRules = request.ExpectedPermissions is null ? null : ToRules(request.ExpectedPermissions),
         },
         ToReply = (request, _) => new User { Name = request.Name, Permissions = new() },
         CompleteReply = (request, _, state, _) => Find(request.Name, state),

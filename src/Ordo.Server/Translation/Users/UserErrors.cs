@@ -32,6 +32,10 @@ internal static class UserErrors
                 OrdoErrorCode.NotFound,
                 "The user does not have this identity. 'ordo user get NAME' lists its identities."
             ),
+            CommandStatus.PermissionsChanged => new(
+                OrdoErrorCode.VersionMismatch,
+                "The user does not have the expected permissions, so nothing changed. Read the user again, and retry."
+            ),
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.Rejected,
                 "The change was rejected, because no user would be left with the admin permission on all "

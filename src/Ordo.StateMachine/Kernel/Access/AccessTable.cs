@@ -71,6 +71,7 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
     {
         registry.AddCommand(CreateUserCommand.Definition, Create);
         registry.AddCommand(UpdateUserCommand.Definition, Update);
+        registry.AddCommand(UpdateUserCommand.ConditionalDefinition, Update);
         registry.AddCommand(DeleteUserCommand.Definition, Delete);
         registry.AddResults(CreatedUser.Definition);
     }
@@ -154,6 +155,11 @@ internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) 
         if (Find(request.UserName) is not { } user)
         {
             return CommandResult.FromStatus(CommandStatus.UserNotFound);
+        }
+
+        if (request.ExpectedRules is { } expected && !expected.ToHashSet().SetEquals(user.Rules))
+        {
+            return CommandResult.FromStatus(CommandStatus.PermissionsChanged);
         }
 
         var identities = user.Identities.ToList();

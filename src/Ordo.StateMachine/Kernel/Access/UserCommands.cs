@@ -10,6 +10,7 @@ public abstract record UserCommand(string UserName) : Command
     internal static bool HasKind(byte kind) =>
         kind == CreateUserCommand.Definition.Kind
         || kind == UpdateUserCommand.Definition.Kind
+        || kind == UpdateUserCommand.ConditionalDefinition.Kind
         || kind == DeleteUserCommand.Definition.Kind;
 
     /// <summary>
@@ -68,6 +69,12 @@ public sealed record UpdateUserCommand(
 {
     internal static CommandDefinition<UpdateUserCommand> Definition { get; } = new(kind: 65, Permission.Admin, Read);
 
+    internal static CommandDefinition<UpdateUserCommand> ConditionalDefinition { get; } =
+        new(kind: 68, Permission.Admin, ReadConditional) { RequiredFeatureLevel = FeatureLevel.Second };
+
+    /// <summary>The rules that the user must have now, in any order. If this is null, there is no condition.</summary>
+    public IReadOnlyList<AccessRule>? ExpectedRules { get; init; }
+
     /// <summary>
     /// Whether the user's earlier tokens stay valid. If this is null, a command that sets a token revokes the earlier
     /// ones, and any other command keeps them.
@@ -82,10 +89,16 @@ public sealed record UpdateUserCommand(
 
     private AccessUser Fields => new(UserName, TokenHash, Rules ?? []) { QuotaPercent = QuotaPercent ?? 0 };
 
-    public override string? Validate() =>
-        Fields.Validate() ?? ValidateNotEmpty(Rules, QuotaPercent) ?? Bind?.Validate() ?? Unbind?.Validate();
+    private AccessUser? ExpectedFields => ExpectedRules is null ? null : new(UserName, default, ExpectedRules);
 
-    internal override CommandDefinition GetDefinition() => Definition;
+    public override string? Validate() =>
+        Fields.Validate()
+        ?? ValidateNotEmpty(Rules, QuotaPercent)
+        ?? Bind?.Validate()
+        ?? Unbind?.Validate()
+        ?? ExpectedFields?.Validate();
+
+    internal override CommandDefinition GetDefinition() => ExpectedRules is null ? Definition : ConditionalDefinition;
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -100,6 +113,13 @@ public sealed record UpdateUserCommand(
         Bind?.WriteTo(writer);
         writer.WriteBool(Unbind is not null);
         Unbind?.WriteTo(writer);
+        ExpectedFields?.WriteTo(writer);
+    }
+
+    private static UpdateUserCommand ReadConditional(string targetName, ref ByteReader reader)
+    {
+        var command = Read(targetName, ref reader);
+        return command with { ExpectedRules = AccessUser.Read(ref reader).Rules };
     }
 
     private static UpdateUserCommand Read(string targetName, ref ByteReader reader)

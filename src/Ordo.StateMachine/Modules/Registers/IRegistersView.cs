@@ -11,6 +11,9 @@ public interface IRegistersView
     /// </summary>
     (string Name, int SeriesCount)? FindRegisterWithMostSeries();
 
+    /// <summary>Returns the closed periods whose counters an advance or a resume to these numbers raises.</summary>
+    IReadOnlyList<string> FindClosedPeriodsToRaise(string name, IReadOnlyList<string> numbers);
+
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);
 

@@ -25,7 +25,18 @@ public sealed record UpdateTreeCommand(
     private const int BulkDataBytes = 1024;
 
     internal static CommandDefinition<UpdateTreeCommand> Definition { get; } =
-        new(kind: 144, Permission.None, Read) { NotifiesAllMembers = true };
+        new(kind: 144, Permission.None, static (_, ref reader) => Read(ref reader, checksCreation: false))
+        {
+            NotifiesAllMembers = true,
+        };
+
+    /// <summary>The same fields, for a transaction with a <see cref="CheckNode.ExpectedCreatedPosition"/>.</summary>
+    internal static CommandDefinition<UpdateTreeCommand> CreationCheckDefinition { get; } =
+        new(kind: 146, Permission.None, static (_, ref reader) => Read(ref reader, checksCreation: true))
+        {
+            NotifiesAllMembers = true,
+            RequiredFeatureLevel = FeatureLevel.Second,
+        };
 
     /// <remarks>
     /// The writes of a connection are numbered without gaps, so a rejection would end the connection. Its front end
@@ -100,7 +111,8 @@ public sealed record UpdateTreeCommand(
         return work;
     }
 
-    internal override CommandDefinition GetDefinition() => Definition;
+    internal override CommandDefinition GetDefinition() =>
+        ChecksCreation(Operations) ? CreationCheckDefinition : Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -127,12 +139,21 @@ public sealed record UpdateTreeCommand(
             _ => 0,
         };
 
-    private static UpdateTreeCommand Read(string targetName, ref ByteReader reader)
+    private static bool ChecksCreation(IReadOnlyList<TreeOperation> operations) =>
+        operations.Any(static operation => operation is CheckNode { ExpectedCreatedPosition: not null });
+
+    private static UpdateTreeCommand Read(ref ByteReader reader, bool checksCreation)
     {
         var operations = new TreeOperation[reader.ReadBoundedVarInt32(TreeRules.MaxOperations)];
         for (var i = 0; i < operations.Length; i++)
         {
             operations[i] = TreeOperation.Read(ref reader);
+        }
+
+        // Otherwise, the older kind could bring the check into a cluster whose feature level is too low.
+        if (ChecksCreation(operations) != checksCreation)
+        {
+            reader.MarkFailed();
         }
 
         return new UpdateTreeCommand(

@@ -47,6 +47,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     public override void Register(ModuleRegistry registry)
     {
         registry.AddCommand(UpdateTreeCommand.Definition, Update);
+        registry.AddCommand(UpdateTreeCommand.CreationCheckDefinition, Update);
         registry.AddCommand(SweepTreeCommand.Definition, (_, context) => Sweep(context));
         registry.AddResults(UpdatedTree.Definition, FailedTreeOperation.Definition);
         registry.AddView<ITreeView>(this);

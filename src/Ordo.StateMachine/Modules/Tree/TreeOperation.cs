@@ -15,7 +15,7 @@ public abstract record TreeOperation(string Path)
 {
     /// <summary>An upper bound for the encoded size of an operation's numbers, flags and lengths.</summary>
     /// <remarks>ZooKeeper's encoding is larger, so operations that fit in its packet also fit in a command.</remarks>
-    private int MaxFixedBytes => this is CreateNode ? 24 : 16;
+    private int MaxFixedBytes => this is CreateNode or CheckNode { ExpectedCreatedPosition: not null } ? 24 : 16;
 
     private enum Kind : byte
     {
@@ -24,6 +24,7 @@ public abstract record TreeOperation(string Path)
         SetData = 3,
         SetAcl = 4,
         Check = 5,
+        CheckCreation = 6,
     }
 
     /// <summary>Returns an upper bound for the encoded size of the operation.</summary>
@@ -60,6 +61,8 @@ public abstract record TreeOperation(string Path)
                 return new SetNodeAcl(path, AclEntry.ReadList(ref reader), (int)reader.ReadVarInt64());
             case Kind.Check:
                 return new CheckNode(path, (int)reader.ReadVarInt64());
+            case Kind.CheckCreation:
+                return new CheckNode(path, (int)reader.ReadVarInt64(), reader.ReadVarUInt64());
             default:
                 reader.MarkFailed();
                 return new CheckNode(path);
@@ -97,6 +100,11 @@ public abstract record TreeOperation(string Path)
                 writer.WriteByte((byte)Kind.SetAcl);
                 AclEntry.WriteList(writer, set.Acl);
                 writer.WriteVarInt64(set.ExpectedAclVersion);
+                break;
+            case CheckNode { ExpectedCreatedPosition: { } position } check:
+                writer.WriteByte((byte)Kind.CheckCreation);
+                writer.WriteVarInt64(check.ExpectedVersion);
+                writer.WriteVarUInt64(position);
                 break;
             case CheckNode check:
                 writer.WriteByte((byte)Kind.Check);
@@ -150,4 +158,12 @@ public sealed record SetNodeAcl(string Path, IReadOnlyList<AclEntry> Acl, int Ex
     : TreeOperation(Path);
 
 /// <summary>Fails the transaction unless the node exists and has the version.</summary>
-public sealed record CheckNode(string Path, int ExpectedVersion = TreeRules.AnyVersion) : TreeOperation(Path);
+/// <param name="ExpectedCreatedPosition">
+/// If set, the node must have been created at this log position. A recreated node starts again at version 0, so the
+/// version alone does not identify the data. It needs feature level 2.
+/// </param>
+public sealed record CheckNode(
+    string Path,
+    int ExpectedVersion = TreeRules.AnyVersion,
+    ulong? ExpectedCreatedPosition = null
+) : TreeOperation(Path);

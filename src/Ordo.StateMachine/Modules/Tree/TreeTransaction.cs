@@ -203,7 +203,8 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
             return error;
         }
 
-        return VersionMatches(check.ExpectedVersion, node.Version)
+        var isRecreated = check.ExpectedCreatedPosition is { } position && position != node.CreatedPosition;
+        return VersionMatches(check.ExpectedVersion, node.Version) && !isRecreated
             ? CommandStatus.Ok
             : CommandStatus.NodeVersionMismatch;
     }

@@ -115,6 +115,7 @@ async Task CallRegistersAsync()
     );
     var period = page.Entries.Single().Period;
     Assert.Equal(1, (await api.GetPeriodAsync("invoices", period, null, null, null)).Counters.Single().VoidedCount);
+    Assert.Equal("Numbers", (await api.GetReportAsync("invoices", period, null)).Sections.First().Title);
     var history = await api.ListAuditRecordsAsync(null, null, name: "invoices", null, null, null, null);
     Assert.Equal("Typo", history.Records.Last().Details["reason"]);
     await api.ClosePeriodAsync("invoices", period, null, null, null, null);

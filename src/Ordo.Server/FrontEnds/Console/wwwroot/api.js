@@ -33,12 +33,12 @@ export class ApiError extends Error {
   }
 }
 
-/** Encodes one segment of a path. A browser would resolve "." and "..", and so send the request to another resource. */
+/** Encodes one segment of a path. A browser would resolve "." and "..", so the API accepts a space after them. */
 export function segment(name) {
-  if (['', '.', '..'].includes(name)) {
-    throw new Error(`The name '${name}' cannot be used in a URL.`);
+  if (name === '') {
+    throw new Error('The name is empty.');
   }
-  return encodeURIComponent(name);
+  return encodeURIComponent(['.', '..'].includes(name) ? `${name} ` : name);
 }
 
 /** Appends the parameters that have a value. */
@@ -126,8 +126,13 @@ export async function download(path, fileName, { onBytes, ...options }) {
     }
     throwNoResponse();
   });
+  saveFile(blob, fileName);
+}
+
+/** Saves a Blob or an array of bytes as a download. */
+export function saveFile(content, fileName) {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([blob], { type: 'application/octet-stream' }));
+  link.href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
   link.download = fileName;
   link.click();
   URL.revokeObjectURL(link.href);

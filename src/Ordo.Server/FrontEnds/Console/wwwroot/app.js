@@ -20,21 +20,25 @@ import { Users } from './views/users.js';
 const mayReadNames = permissions => permissions.namePrefixes('read').length > 0;
 const mayReadTree = permissions => permissions.paths('read').length > 0;
 
+const forNames = { isOffered: mayReadNames, needs: 'the read permission on any sequence, topic or lock' };
+const forTree = { isOffered: mayReadTree, needs: 'the read permission on any path' };
+const forAdmins = { isOffered: permissions => permissions.isClusterAdmin, needs: 'the admin permission on all names' };
+
 /** `List` is the view at #/ID, and `Item` is the view at #/ID/NAME. */
 const sections = [
   { id: 'overview', title: 'Overview', List: Overview, isOffered: () => true },
-  { id: 'sequences', title: 'Sequences', List: Sequences, Item: SequenceItem, isOffered: mayReadNames },
-  { id: 'topics', title: 'Topics', List: Topics, Item: Topic, isOffered: mayReadNames },
-  { id: 'locks', title: 'Locks', List: Locks, Item: Lock, isOffered: mayReadNames },
-  { id: 'tree', title: 'Tree', List: Tree, Item: Tree, isOffered: mayReadTree },
-  { id: 'users', title: 'Users', List: Users, isOffered: permissions => permissions.isClusterAdmin },
+  { id: 'sequences', title: 'Sequences', List: Sequences, Item: SequenceItem, ...forNames },
+  { id: 'topics', title: 'Topics', List: Topics, Item: Topic, ...forNames },
+  { id: 'locks', title: 'Locks', List: Locks, Item: Lock, ...forNames },
+  { id: 'tree', title: 'Tree', List: Tree, Item: Tree, ...forTree },
+  { id: 'users', title: 'Users', List: Users, ...forAdmins },
 ];
 
 /** A sequence is at #/sequences/NAME. Below that are /register and /report?period=PERIOD. */
 function SequenceItem(props) {
   const [name, part] = props.name.split('/');
   if (part === 'report') {
-    return html`<${Report} name=${name} period=${props.query.period ?? ''} />`;
+    return html`<${Report} name=${name} query=${props.query} />`;
   }
   return part === 'register' ? html`<${Register} ...${props} name=${name} />` : html`<${Sequence} ...${props} />`;
 }
@@ -87,7 +91,12 @@ function Console({ permissions }) {
   const name = rest.join('/');
   const cluster = useQuery(signal => get('v1/cluster', {}, withTimeout(signal, 4000)), [], 1000);
   const offered = sections.filter(section => section.isOffered(permissions));
-  const View = offered.find(section => section.id === id)?.[name ? 'Item' : 'List'] ?? NotFound;
+  const section = sections.find(section => section.id === id);
+  const View = section?.[name ? 'Item' : 'List'] ?? NotFound;
+  const content =
+    section && !offered.includes(section)
+      ? notAvailable(`The user ${permissions.userName} lacks ${section.needs}. Ask an admin for it.`)
+      : html`<${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />`;
 
   // Move the focus to each new view, as a page load would. Keyboard users then need not pass the navigation again.
   const main = useRef();
@@ -121,16 +130,14 @@ function Console({ permissions }) {
       <main ref=${main} tabindex="-1">
         ${outage && html`<p class="alert bad outage" role="alert">${outage} This page keeps trying.</p>`}
         ${cluster.data && suspensionWarning(cluster.data)}
-        <${ClusterName.Provider} value=${clusterName}>
-          <${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />
-        <//>
+        <${ClusterName.Provider} value=${clusterName}>${content}<//>
       </main>
     </div>
   `;
 }
 
-const NotFound = () => html`
-  <${Page} title="Not available">${empty('This view does not exist, or you lack the permission to see it.')}<//>
-`;
+const notAvailable = reason => html`<${Page} title="Not available">${empty(reason)}<//>`;
+
+const NotFound = () => notAvailable('This view does not exist.');
 
 render(html`<${App} />`, document.getElementById('app'));

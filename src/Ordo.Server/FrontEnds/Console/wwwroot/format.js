@@ -17,6 +17,21 @@ export const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
 /** Formats a time in the browser's time zone. The Swedish locale uses the order of ISO 8601: 2026-12-31 23:59:00. */
 export const formatTime = time => time && new Date(time).toLocaleString('sv-SE');
 
+/** The date in the browser's time zone, such as 2026-12-31. */
+export const today = () => new Date().toLocaleDateString('sv-SE');
+
+/** Parses a date with an optional time. It is in the browser's time zone, unless it ends with Z or an offset. */
+export function parseTime(text) {
+  const [, date, clock = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T]+(\d.*))?$/.exec(text) ?? [];
+
+  // JavaScript would read a date without a time as UTC, and February 30 as a day in March.
+  const time = new Date(`${date}T${clock.replace(/^\d:/, '0$&')}`).toJSON();
+  if (!time || !new Date(date).toJSON().startsWith(date)) {
+    throw new Error(`Invalid time '${text}'. Use a time such as 2026-12-31 08:00, or only a date.`);
+  }
+  return time;
+}
+
 export function formatBytes(bytes) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
   const power = Math.floor(Math.log2(Number(bytes) || 1) / 10);
@@ -74,6 +89,9 @@ const quoteForShell = text => (/^[\w./:=+,-]+$/.test(text) ? text : `'${text.rep
 
 /** A template tag for a command that the user can paste into a shell. It quotes each value that needs it. */
 export const shell = (parts, ...values) => String.raw(parts, ...values.map(String).map(quoteForShell));
+
+/** Makes a name an argument of a command, even if it looks like an option. No option may follow it. */
+export const asArgument = name => (name.startsWith('-') ? shell`-- ${name}` : shell`${name}`);
 
 /** Several people can share a user, so the subject of the token follows if there is one. */
 export const formatPerson = (user, subject) => (subject ? `${user} (${subject})` : user);

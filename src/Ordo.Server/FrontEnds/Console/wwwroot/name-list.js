@@ -7,11 +7,13 @@ import { link } from './router.js';
  * A searchable list of sequences, topics or locks. The member searches and pages, so the browser holds only one page.
  * `resource` is the name of the list in the API and in the URL. `children` are the controls that change `filter`.
  */
-export function NameList({ resource, filter, columns, whenEmpty, intervalMs, query, children }) {
+export function NameList({ resource, filter, columns, whenEmpty, intervalMs, query, permissions, children }) {
   const parameters = { ...filter, after: query.after, contains: query.search, limit: pageSize };
   const page = useQuery(signal => get(`v1/${resource}`, parameters, signal), [parameters], intervalMs);
   const nameColumn = ['Name', item => html`<a href=${link([resource, item.name])}>${item.name}</a>`];
-  const noRows = query.search || query.after ? empty(`No ${resource} match.`) : whenEmpty;
+  const noMatches = query.search || query.after ? empty(`No ${resource} match.`) : whenEmpty;
+  const { readLimit } = permissions;
+  const noRows = readLimit ? empty(`None of the ${resource} that you may read match. ${readLimit}`) : noMatches;
   const renderPage = ({ [resource]: items, nextAfter }) => [
     items.length === 0 ? noRows : table(items, item => item.name, [nameColumn, ...columns]),
     pager(query.after, nextAfter),

@@ -3,6 +3,14 @@ const levels = ['read', 'write', 'admin'];
 const isPath = prefix => prefix.startsWith('/');
 const isName = prefix => !prefix.includes('/');
 
+/** A name prefix ends with an asterisk, as in the CLI. A path that could pass for several entries is quoted. */
+export function formatPrefix(prefix) {
+  if (isName(prefix)) {
+    return `${prefix}*`;
+  }
+  return /[\s,;*]/.test(prefix) ? `"${prefix}"` : prefix;
+}
+
 export const isAuditName = name => name.startsWith('__audit');
 
 /**
@@ -26,6 +34,20 @@ export class Permissions {
 
   get isClusterAdmin() {
     return this.grants.admin.includes('');
+  }
+
+  get mayBackUp() {
+    return this.isClusterAdmin || Boolean(this.grants.backup);
+  }
+
+  /** Explains why a list can lack names. It is false if the user may read them all. */
+  get readLimit() {
+    const prefixes = this.namePrefixes('read');
+    if (prefixes.length === 0) {
+      return `The user ${this.userName} has no read permission on any sequence, topic or lock.`;
+    }
+    const scope = prefixes.map(formatPrefix).join(', ');
+    return !prefixes.includes('') && `The user ${this.userName} has the read permission only on ${scope}`;
   }
 
   has(level, name) {

@@ -1,7 +1,7 @@
 import { get, segment, send } from '../api.js';
 import { Card, badge, button, empty, html, loaded, pageSize, pager, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatAge, formatCount, plural, shell, toMilliseconds } from '../format.js';
+import { asArgument, formatAge, formatCount, plural, toMilliseconds } from '../format.js';
 import { useQuery } from '../query.js';
 import { link, linkWith } from '../router.js';
 
@@ -24,7 +24,8 @@ export function Consumers({ topic, after = '', permissions }) {
     ]),
     pager(after, nextAfter),
   ];
-  const whenEmpty = empty('The topic has no consumers. Create one:', shell`ordo consumer create ${topic.name} mailer`);
+  const command = `ordo consumer create ${asArgument(topic.name)} mailer`;
+  const whenEmpty = empty('The topic has no consumers. Create one:', command);
   const render = page => (topic.consumerCount === 0 ? whenEmpty : renderTable(page));
   return html`<${Card} title="Consumers">${loaded(result, render)}<//>`;
 }

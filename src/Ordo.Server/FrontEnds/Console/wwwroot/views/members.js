@@ -26,6 +26,10 @@ export function countVoters(members) {
   return { total: voters.length, working, quorum: Math.floor(voters.length / 2) + 1 };
 }
 
+/** A member that was removed, or that cannot start, has a cluster ID but not the current status. */
+export const isDetached = ({ id, featureLevel, members, responder }) =>
+  Boolean(id) && (!featureLevel || !members.some(member => member.id === responder));
+
 /** Summarizes the query for /v1/cluster. `outage` is set if this member cannot serve requests. */
 export function getHealth({ data: cluster, error }) {
   if (error) {
@@ -33,6 +37,10 @@ export function getHealth({ data: cluster, error }) {
   }
   if (!cluster) {
     return null;
+  }
+  if (isDetached(cluster)) {
+    const reason = cluster.featureLevel ? 'This member was removed from the cluster.' : cluster.healthDetail;
+    return { text: 'Unknown', tone: 'warning', outage: reason };
   }
   return { ...healthBadges[cluster.health], outage: cluster.health === 'unavailable' && cluster.healthDetail };
 }

@@ -4,27 +4,36 @@ import { openDialog } from '../dialog.js';
 import { formatAge, formatBytes, formatTime } from '../format.js';
 import { useQuery } from '../query.js';
 import { Charts } from './charts.js';
-import { Members, countVoters, getHealth, usesRaft } from './members.js';
+import { Members, countVoters, getHealth, isDetached, usesRaft } from './members.js';
 
 export function Overview({ cluster, permissions }) {
-  const isAdmin = permissions.isClusterAdmin && Boolean(cluster.data?.id);
+  const { data } = cluster;
+  const isInCluster = Boolean(data?.id) && !isDetached(data);
+  const isAdmin = permissions.isClusterAdmin && isInCluster;
+  const actions = permissions.mayBackUp && isInCluster && button('Download backup', downloadBackup);
+  const mayReadNames = permissions.namePrefixes('read').length > 0;
   return html`
-    <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
-      ${cluster.data && cluster.error && otherConsoles(cluster.data)}
-      ${cluster.data && healthWarning(cluster.data)}
+    <${Page} title="Overview" actions=${actions}>
+      ${!mayReadNames && html`<p class="muted">${permissions.readLimit}</p>`}
+      ${data?.id && getHealth(cluster).outage && otherConsoles(cluster)}
+      ${isInCluster && healthWarning(data)}
       ${quotaWarnings(cluster)}
-      ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
-      ${cluster.data?.id && html`<${Members} cluster=${cluster.data} mayChange=${isAdmin} />`}
+      ${data && html`<${Card}>${summary(data, getHealth(cluster), isInCluster)}<//>`}
+      ${isInCluster && html`<${Members} cluster=${data} mayChange=${isAdmin} />`}
       <${Charts} />
       ${isAdmin && html`<${Budgets} />`}
     <//>
   `;
 }
 
-function otherConsoles({ members, responder }) {
+/** The cluster may be healthy although this member cannot reach it. */
+function otherConsoles({ data: { members, responder }, error }) {
   const others = members.filter(({ id, address }) => id !== responder && address);
   const links = others.map(({ id, address }) => html` <a href="//${address}/">Try member ${id}.</a>`);
-  return html`<p class="alert warning">The status below is the last one that member ${responder} sent.${links}</p>`;
+  const text = error
+    ? `The status below is the last one that member ${responder} sent.`
+    : `This page shows only what member ${responder} knows.`;
+  return html`<p class="alert warning">${text}${links}</p>`;
 }
 
 /** Every view already shows the detail while the cluster is unavailable. */
@@ -33,7 +42,7 @@ function healthWarning({ health, healthDetail, members }) {
   return health !== 'unavailable' && hasProblem && html`<p class="alert warning">${healthDetail}</p>`;
 }
 
-function summary(cluster, health) {
+function summary(cluster, health, isInCluster) {
   const voters = countVoters(cluster.members);
   const raftFacts = {
     Quorum: `${voters.working} of ${voters.total} voters working, ${voters.quorum} needed`,
@@ -41,9 +50,9 @@ function summary(cluster, health) {
   };
   return facts({
     Health: badge(health.text, health.tone),
-    ...(cluster.id && usesRaft(cluster) && raftFacts),
+    ...(isInCluster && usesRaft(cluster) && raftFacts),
     'Log backend': [cluster.backend.name, ...cluster.backend.endpoints].join(' '),
-    'Last confirmed backup': lastBackup(cluster.members),
+    'Last confirmed backup': isInCluster && lastBackup(cluster.members),
     'Next certificate expiry': nextExpiry(cluster.members),
     'Reported by': `Member ${cluster.responder}`,
   });

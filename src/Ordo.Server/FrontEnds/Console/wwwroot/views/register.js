@@ -16,11 +16,12 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatBytes, formatPerson, formatTime, shell } from '../format.js';
+import { formatBytes, formatPerson, formatTime } from '../format.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 import { checkRegister } from './register-check.js';
-import { reportLink, sequencePath, useSequence } from './sequences.js';
+import { findNumber } from './register-search.js';
+import { closedPeriodWarning, periodPath, reportLink, sequencePath, useSequence } from './sequences.js';
 
 const statusChoices = [
   ['', 'All numbers'],
@@ -36,10 +37,11 @@ function toFilters({ period, series, fromDate, toDate, reference, status }) {
   return { period, series, fromDate, toDate, reference, ...statusFilters[status] };
 }
 
-export const registerPath = name => `${sequencePath(name)}/register`;
+const registerPath = name => `${sequencePath(name)}/register`;
 
 export function Register({ name, query, permissions }) {
-  const periods = useSequence(name).data?.register?.periods.filter(row => !row.trimmed) ?? [];
+  const register = useSequence(name).data?.register;
+  const periods = register?.periods.filter(row => !row.trimmed) ?? [];
   const page = useQuery(signal => loadPage(name, query, signal), [query], 5000);
   const distinctChoices = field =>
     [...new Set(periods.map(row => row[field]).filter(Boolean))].sort().map(value => [value, value]);
@@ -51,19 +53,18 @@ export function Register({ name, query, permissions }) {
     button('Check numbers in use', () => checkRegister(name, registerPath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
-  const noRows =
-    Object.keys(query).length > 0
-      ? empty('No numbers match.')
-      : empty('The register is empty. Request a number:', shell`ordo next ${name} --key order-1`);
-  const render = numbers => [
-    numbers.length === 0 ? noRows : numberTable(name, numbers.slice(0, pageSize), permissions.has('write', name)),
+  const noMatches = Object.keys(query).length > 0 ? 'No numbers match.' : 'The register is empty.';
+  const noRows = reason => empty(reason ?? [noMatches, register && describeTrim(register)].filter(Boolean).join(' '));
+  const mayVoid = permissions.has('write', name);
+  const render = ({ numbers, reason }) => [
+    numbers.length === 0 ? noRows(reason) : numberTable(name, numbers.slice(0, pageSize), periods, mayVoid),
     pager(query.after, numbers.length > pageSize && numbers[pageSize - 1].number),
   ];
   return html`
     <${Page} title="Register of ${name}" parents=${[['Sequences', link(['sequences'])]]} actions=${actions}>
       <${Card}>
         <div class="filters">
-          <${Search} label="Search by exact number, ID or key" value=${query.search} />
+          <${Search} label="Search by complete number, ID or key" value=${query.search} />
           ${filter('Period', 'period', periodChoices, query)}
           ${seriesChoices.length > 1 && filter('Series', 'series', seriesChoices, query)}
           ${filter('Status', 'status', statusChoices, query)}
@@ -79,18 +80,27 @@ export function Register({ name, query, permissions }) {
   `;
 }
 
-/** Returns the matching numbers, newest first. It returns more than a page if another page follows. */
+function describeTrim({ trimmedThrough, periods }) {
+  const period = periods.findLast(row => row.trimmed)?.name ?? trimmedThrough;
+  return period && `The entries through the period ${period} were trimmed.`;
+}
+
+/**
+ * Returns the matching numbers, newest first. It returns more than a page if another page follows. `reason` explains
+ * why a number that was searched for is not among them.
+ */
 async function loadPage(name, query, signal) {
   const { search, period, series, after } = query;
   const common = { ...toFilters(query), after, descending: true, limit: pageSize + 1 };
   const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).entries;
   if (!search) {
-    return read({});
+    return { numbers: await read({}) };
   }
 
   // A text of digits can be a document number, an ID in any period, and a key, all at the same time.
-  const readByNumber = async () => {
-    const entry = await findEntry(registerPath(name), search, signal);
+  const { register = { formats: [], periods: [] } } = await get(sequencePath(name), {}, signal);
+  const { entry, reason } = await findNumber(registerPath(name), register, search, signal);
+  const readByNumber = () => {
     // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
     const isSelected = entry && (!period || period === entry.period) && (!series || series === entry.series);
     return isSelected ? read({ period: entry.period, series: entry.series, fromId: entry.id, toId: entry.id }) : [];
@@ -99,7 +109,10 @@ async function loadPage(name, query, signal) {
   const byId = isId ? read({ fromId: search, toId: search }) : [];
   const matches = await Promise.all([readByNumber(), byId, read({ idempotencyKey: search })]);
   const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
-  return [...distinct.values()].sort(compareDescending);
+  return {
+    numbers: [...distinct.values()].sort(compareDescending),
+    reason: entry ? `The number ${entry.number} exists, but the filters hide it.` : reason,
+  };
 }
 
 /** Orders entries as a descending read of the API does, so that the next page can continue after the last one. */
@@ -126,7 +139,7 @@ function explain(entry) {
 const formatNumbers = ({ number, lastNumber }) =>
   html`<code>${number}${lastNumber && html` <br />to ${lastNumber}`}</code>`;
 
-export const entryColumns = [
+const entryColumns = [
   ['Number', formatNumbers, 'identifier'],
   ['Status', ({ kind }) => badge(kind, kindTones[kind]), 'compact'],
   ['When, who and why', explain],
@@ -134,9 +147,12 @@ export const entryColumns = [
   ['Reference', entry => entry.reference],
 ];
 
-function numberTable(name, numbers, mayVoid) {
-  const voidButton = ({ number, lastNumber, voidedAt }) =>
-    !voidedAt && !lastNumber && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
+function numberTable(name, numbers, periods, mayVoid) {
+  const isClosed = ({ period }) => periods.some(row => row.name === period && row.closedAt);
+  const voidButton = entry =>
+    !entry.voidedAt &&
+    !entry.lastNumber &&
+    button('Void', () => voidNumber(name, entry, isClosed(entry)), { subject: entry.number, style: 'danger' });
   return table(numbers, entry => entry.number, [
     ...entryColumns,
     ['Idempotency key', entry => entry.idempotencyKey],
@@ -144,30 +160,23 @@ function numberTable(name, numbers, mayVoid) {
   ]);
 }
 
-function voidNumber(name, number) {
+function voidNumber(name, { number, period }, isClosed, typedReason) {
   openDialog({
     title: `Void ${number}`,
+    warning: isClosed && closedPeriodWarning(period),
     description: 'Void a number only if no document uses it. This cannot be undone, and the number is never reused.',
-    fields: { reason: { label: 'Reason', required: true } },
+    fields: { reason: { label: 'Reason', required: true, value: typedReason } },
     confirmText: number,
     submitText: 'Void',
-    run: async ({ reason }) => {
+    run: async ({ reason }, { signal }) => {
+      // The period may have been closed since the view was loaded.
+      if (!isClosed && (await get(periodPath(name, period), { limit: 0 }, signal)).closedAt) {
+        return voidNumber(name, { number, period }, true, reason);
+      }
       await send('POST', `${sequencePath(name)}/void`, { number, reason });
       return `${number} is void.`;
     },
   });
-}
-
-/** Returns the entry of a complete number, or null if the register has none. */
-async function findEntry(path, number, signal) {
-  try {
-    return (await get(path, { number }, signal)).entries[0];
-  } catch (error) {
-    if (['not-found', 'number-trimmed'].includes(error.code)) {
-      return null;
-    }
-    throw error;
-  }
 }
 
 function exportCsv(name, query) {

@@ -15,13 +15,19 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatDuration, formatTime, parseDuration, plural, shell, toMilliseconds } from '../format.js';
+import { formatCount, formatDuration, formatTime, parseDuration, plural } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 import { History } from './history.js';
+import { NextNumber } from './next-number.js';
 
 export const sequencePath = name => `v1/sequences/${segment(name)}`;
+
+export const periodPath = (name, period) => `${sequencePath(name)}/periods/${segment(period)}`;
+
+export const closedPeriodWarning = period =>
+  `The period ${period} is closed, so its books may be final. Every report will list this change as an exception.`;
 
 export const useSequence = name => useQuery(signal => get(sequencePath(name), {}, signal), [name]);
 
@@ -29,7 +35,7 @@ const registerLink = (name, query) => link(['sequences', name, 'register'], quer
 
 export const reportLink = (name, period) => link(['sequences', name, 'report'], { period });
 
-const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
+export const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
 
 const restarts = ({ register }) => Boolean(register) && register.period !== 'never';
 
@@ -132,7 +138,7 @@ export function Sequences({ query, permissions }) {
   const create = prefix !== undefined && button('Create sequence', () => createSequence(prefix), { style: 'primary' });
   return html`
     <${Page} title="Sequences" actions=${create}>
-      <${NameList} resource="sequences" query=${query} ...${selectList(query)}>
+      <${NameList} resource="sequences" query=${query} permissions=${permissions} ...${selectList(query)}>
         ${query.use !== 'deleted' && filter('Kind', 'formatted', kindChoices, query)}
         ${filter('Use', 'use', useChoices, query)}
       <//>
@@ -148,10 +154,12 @@ export function Sequence({ name, query, permissions }) {
     result.data.format && linkButton('Open register', registerLink(name)),
     result.data.format && button('Preview', () => previewNumber(result.data)),
     isAdmin && button('Advance', () => advanceSequence(result.data)),
-    isAdmin && button('Edit', () => editSequence(result.data)),
+    isAdmin && result.data.format && button('Edit format', () => editFormat(result.data)),
+    isAdmin && button('Edit key retention', () => editKeyRetention(result.data)),
   ];
   const render = sequence => html`
     <${Card}>${summary(sequence)}<//>
+    <${NextNumber} sequence=${sequence} permissions=${permissions} />
     ${sequence.register && html`<${Card} title="Periods">${periods(sequence, query.after, isAdmin)}<//>`}
   `;
   return html`
@@ -188,7 +196,7 @@ const registerFacts = register => ({
 /** Identifies a row of the table of periods. The keys sort in the order in which the API lists the rows. */
 const periodKey = ({ name: period, series }) => (series ? `${period} ${series}` : period);
 
-export const countColumns = [
+const countColumns = [
   ['Issued', row => formatCount(row.issuedCount), 'number'],
   ['Void', row => formatCount(row.voidedCount), 'number'],
   ['Skipped', row => formatCount(row.skippedCount), 'number'],
@@ -199,9 +207,7 @@ function periods(sequence, after, isAdmin) {
   const { name } = sequence;
   const { periods } = sequence.register;
   if (periods.length === 0) {
-    const today = new Date().toISOString().slice(0, 10);
-    const seriesOption = hasSeries(sequence) ? ' --series A' : '';
-    return empty('A period begins with its first number:', shell`ordo next ${name} --date ${today}` + seriesOption);
+    return empty('A period begins with its first number.');
   }
   const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
   const toggle = row =>
@@ -242,6 +248,12 @@ function createSequence(prefix) {
     },
     submitText: 'Create',
     run: async ({ name = '', ...json }) => {
+      if (!json.format && (json.period || json.yearStart || json.maxLength)) {
+        throw new Error('“Numbering restarts”, “Fiscal year start” and “Maximum length” need a format. Enter one.');
+      }
+      if (json.format && json.step > 1) {
+        throw new Error('A sequence with a format always counts up by 1. Set “Step” to 1, or clear “Format”.');
+      }
       const { alreadyExisted } = await send('PUT', sequencePath(name), json);
       if (alreadyExisted) {
         throw new Error(`The sequence '${name}' already exists.`);
@@ -296,6 +308,7 @@ function advanceSequence(sequence) {
 function confirmAdvance({ name, suspended }, json, preview) {
   openDialog({
     title: `Advance ${name}`,
+    warning: preview.closedPeriod && closedPeriodWarning(preview.closedPeriod),
     description:
       `This skips ${plural(preview.skippedCount, 'number')}, starting with ${preview.previousNext}. ` +
       `The next number will be ${preview.next}. This cannot be undone.`,
@@ -309,39 +322,39 @@ function confirmAdvance({ name, suspended }, json, preview) {
   });
 }
 
-function editSequence(sequence) {
+// The API changes one setting per request. Each therefore has its own dialog, so that an error never follows a change.
+function editFormat(sequence) {
   const { name, format } = sequence;
-  const formatField = {
-    label: 'Format',
-    value: format,
-    required: true,
-    hint: 'Periods that have numbers keep their format.',
-  };
-  const fromPeriodField = {
+  const fromPeriod = {
     label: 'Use it from the period',
     hint: 'Optional, such as 2027. By default, a change begins in the period after the last valid number.',
   };
   openDialog({
-    title: `Edit ${name}`,
+    title: `Edit the format of ${name}`,
     fields: {
-      ...(format && { format: formatField }),
-      ...(restarts(sequence) && { fromPeriod: fromPeriodField }),
-      retention: { label: 'Key retention', value: formatDuration(sequence.keyRetention), required: true },
+      format: { label: 'Format', value: format, required: true, hint: 'Periods that have numbers keep their format.' },
+      ...(restarts(sequence) && { fromPeriod }),
     },
     submitText: 'Save',
-    run: async values => {
-      // The API changes one setting per request.
-      const keyRetention = parseDuration(values.retention ?? '');
-      let changed;
-      if (values.format !== format?.trim() || values.fromPeriod) {
-        const json = { format: values.format, fromPeriod: values.fromPeriod };
-        changed = await send('PATCH', sequencePath(name), json);
+    run: async json => {
+      if (json.format === format.trim() && !json.fromPeriod) {
+        return 'Nothing changed.';
       }
-      if (toMilliseconds(keyRetention) !== toMilliseconds(sequence.keyRetention)) {
-        await send('PATCH', sequencePath(name), { keyRetention });
-      }
-      const start = changed?.formatFromPeriod;
+      const { formatFromPeriod: start } = await send('PATCH', sequencePath(name), json);
       return start ? `Saved ${name}. The format begins in ${start}.` : `Saved ${name}.`;
+    },
+  });
+}
+
+function editKeyRetention({ name, keyRetention: current }) {
+  const hint = 'From 1 second to 30 days. Existing keys keep their retention.';
+  openDialog({
+    title: `Edit the key retention of ${name}`,
+    fields: { keyRetention: { label: 'Key retention', value: formatDuration(current), required: true, hint } },
+    submitText: 'Save',
+    run: async ({ keyRetention = '' }) => {
+      await send('PATCH', sequencePath(name), { keyRetention: parseDuration(keyRetention) });
+      return `Saved ${name}.`;
     },
   });
 }
@@ -352,11 +365,12 @@ function togglePeriod(sequence, { name: period, closedAt }) {
   const action = closedAt ? 'Reopen' : 'Close';
   openDialog({
     title: `${action} the period ${period}${scope}`,
+    warning: closedAt && closedPeriodWarning(period),
     description: `${name} will ${closedAt ? 'again' : 'no longer'} issue numbers for dates in this period.`,
     confirmText: period,
     submitText: `${action} period`,
     run: async () => {
-      await send('POST', `${sequencePath(name)}/periods/${segment(period)}/${action.toLowerCase()}`);
+      await send('POST', `${periodPath(name, period)}/${action.toLowerCase()}`);
       return `The period ${period} is ${closedAt ? 'open' : 'closed'}.`;
     },
   });

@@ -1,8 +1,18 @@
 import { useRef, useState } from 'preact/hooks';
 import { get, segment, send } from '../api.js';
 import { Card, Page, badge, button, empty, facts, html, linkButton, loaded, table } from '../components.js';
+import { contentFields, downloadButton, readContent } from '../content.js';
 import { openDialog } from '../dialog.js';
-import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex, shell } from '../format.js';
+import {
+  asArgument,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatTime,
+  parseTime,
+  plural,
+  randomHex,
+} from '../format.js';
 import { NameList } from '../name-list.js';
 import { isAuditName } from '../permissions.js';
 import { useQuery } from '../query.js';
@@ -99,11 +109,12 @@ function Messages({ topic, upTo }) {
     ['Published', message => formatTime(message.publishedAt), 'compact'],
     ['Content type', message => message.contentType],
     ['Content', message => html`<${Content} ...${message} />`, 'wide'],
+    ['Actions', message => downloadMessage(topic.name, message), 'buttons'],
   ];
   const noRows =
     upTo && upTo < topic.firstOffset
       ? empty(`The messages before offset ${topic.firstOffset} have been trimmed.`)
-      : empty('The topic has no messages. Publish one:', shell`ordo topic publish ${topic.name} hello`);
+      : empty('The topic has no messages. Publish one:', `ordo topic publish ${asArgument(topic.name)} hello`);
   const render = messages =>
     messages.length === 0 ? noRows : table(messages.toReversed(), message => message.offset, columns);
   return html`
@@ -116,6 +127,9 @@ function Messages({ topic, upTo }) {
     <//>
   `;
 }
+
+const downloadMessage = (name, message) =>
+  downloadButton(message, `${name}-${message.offset}.bin`, `message ${message.offset}`);
 
 /** Fetches only the messages of the page that are not known yet, so a busy topic costs at most one page per poll. */
 async function loadMessages(name, upTo, known = [], signal) {
@@ -170,10 +184,7 @@ function goToTime({ name }) {
     fields: { time: { label: 'Time', value: formatTime(Date.now()), required: true, hint: 'In your time zone.' } },
     submitText: 'Show',
     run: async ({ time = '' }, { signal }) => {
-      const since = new Date(time.replace(' ', 'T')).toJSON();
-      if (!since) {
-        throw new Error(`Invalid time '${time}'. Use a time such as 2026-12-31 08:00.`);
-      }
+      const since = parseTime(time);
       const [first] = await readMessages(name, { since, limit: 1 }, signal);
       if (!first) {
         throw new Error(`No message was published since ${time}.`);
@@ -199,15 +210,17 @@ function publish(defaultName, { mayCreate = false } = {}) {
     title: 'Publish a message',
     fields: {
       name: { label: 'Topic name', value: defaultName, required: true },
-      contentType: { label: 'Content type', value: 'text/plain', required: true },
-      data: { label: 'Message', type: 'textarea' },
+      ...contentFields('Message'),
+      contentType: { label: 'Content type', hint: 'By default, text/plain or application/octet-stream.' },
       pairs: { label: 'Headers', hint: 'For example: tenant=acme, reason=retry' },
       create: { label: 'Create the topic if it does not exist', type: 'checkbox', value: mayCreate },
     },
     submitText: 'Publish',
-    run: async ({ name = '', contentType, data, pairs, create }) => {
+    run: async ({ name = '', contentType, pairs, create, ...values }) => {
+      const content = await readContent(values);
+      contentType ??= 'data' in content ? 'text/plain' : 'application/octet-stream';
       const headers = pairs && Object.fromEntries(pairs.split(',').map(parseHeader));
-      const json = { messages: [{ data, contentType, headers }], idempotencyKey, mustExist: !create };
+      const json = { messages: [{ ...content, contentType, headers }], idempotencyKey, mustExist: !create };
       const { first } = await send('POST', `${topicPath(name)}/publish`, json);
       return `Published to ${name} at offset ${first}.`;
     },

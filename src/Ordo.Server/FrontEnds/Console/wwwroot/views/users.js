@@ -2,31 +2,33 @@ import { get, getToken, segment, send, setToken } from '../api.js';
 import { Card, Page, Search, button, empty, html, loaded, pageSize, pager, table } from '../components.js';
 import { openDialog } from '../dialog.js';
 import { formatBytes, randomHex, toHex } from '../format.js';
+import { formatPrefix } from '../permissions.js';
 import { useQuery } from '../query.js';
 import { quotaWarnings } from './overview.js';
 
 const userPath = name => `v1/users/${segment(name)}`;
 
-// As in the CLI's list, only a name prefix ends with an asterisk. The empty prefix is then visible.
-const formatPrefix = prefix => (prefix.includes('/') ? prefix : `${prefix}*`);
-
-function parsePrefix(text) {
+function parsePrefix(text, label) {
+  const [, quotedPath] = /^"(\/.*)"$/.exec(text) ?? [];
+  if (quotedPath && !/"[\s,;]*"/.test(quotedPath)) {
+    return quotedPath;
+  }
+  const invalid = advice => new Error(`${label}: invalid entry '${text}'. ${advice}`);
+  if (/[\s,;]/.test(text)) {
+    throw invalid('Put each entry on its own line. Quote a path that contains a space or a comma, as in "/my app".');
+  }
   if (text.includes('/') === text.endsWith('*')) {
-    throw new Error(
-      `Invalid entry '${text}'. A name prefix must end with *, as in shop.*. A path or consumer has no *.`,
-    );
+    throw invalid('A name prefix must end with *, as in shop.*. A path or consumer has no *.');
   }
   return text.replace(/\*$/, '');
 }
 
-/** A line that the user has not changed keeps its exact text, because a path may end with a space or an asterisk. */
-function parsePrefixes(text, existing = []) {
-  const parse = line => (line.startsWith('/') && existing.includes(line) ? line : parsePrefix(line.trim()));
-  return text
+const parsePrefixes = (text, label) =>
+  text
     .split('\n')
-    .filter(line => line.trim())
-    .map(parse);
-}
+    .map(line => line.trim())
+    .filter(Boolean)
+    .map(line => parsePrefix(line, label));
 
 const formatShare = (bytes, budget) => `${formatBytes(bytes)} (${Math.round((100 * bytes) / budget.bytes)}%)`;
 
@@ -86,63 +88,73 @@ function permissionList({ permissions }) {
   return html`<div>${grants}${permissions.backup && 'backup'}</div>`;
 }
 
-/** Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. */
-function editUser(user, users, self) {
+function toFormValues({ read = [], write = [], admin = [], backup = false }) {
+  const toLines = prefixes => prefixes.map(formatPrefix).join('\n');
+  return { read: toLines(read), write: toLines(write), admin: toLines(admin), backup };
+}
+
+/**
+ * Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. After a conflict,
+ * `edits` has the values that the admin had changed.
+ */
+function editUser(user, users, self, edits) {
   const isFirst = users.length === 0;
-  const prefixField = (label, prefixes = []) => ({
-    label,
-    type: 'textarea',
-    value: prefixes.map(formatPrefix).join('\n'),
-  });
+  const stored = toFormValues(user?.permissions ?? { admin: isFirst ? [''] : [] });
+  const shown = { ...stored, ...edits };
+  const findEdits = values =>
+    Object.fromEntries(Object.entries(values).filter(([name, value]) => value !== stored[name]));
   const syntax =
     'Put one entry on each line: shop.* for a name prefix, /app for a subtree, or * for everything. ' +
     'Write also accepts a consumer, as in orders/billing.';
   const firstWarning = 'The first user turns on access control for good. Clients without a token are then rejected.';
+  const tokenField = {
+    label: 'Replace the token. The old one stops working.',
+    type: 'checkbox',
+    value: shown.hasNewToken,
+  };
   openDialog({
     title: user ? `Edit ${user.name}` : 'Create a user',
     description: isFirst ? `${firstWarning} ${syntax}` : syntax,
+    warning: edits && 'The user now has the following permissions. Saving replaces them with those in the fields.',
+    details: edits && permissionList(user),
     fields: {
       ...(!user && { name: { label: 'Name', required: true } }),
-      read: prefixField('Read', user?.permissions.read),
-      write: prefixField('Write', user?.permissions.write),
-      admin: prefixField('Admin', isFirst ? [''] : user?.permissions.admin),
-      backup: { label: 'May download backups', type: 'checkbox', value: user?.permissions.backup },
+      read: { label: 'Read', type: 'textarea', value: shown.read },
+      write: { label: 'Write', type: 'textarea', value: shown.write },
+      admin: { label: 'Admin', type: 'textarea', value: shown.admin },
+      backup: { label: 'May download backups', type: 'checkbox', value: shown.backup },
       quotaPercent: {
         label: 'Quota in percent of each budget',
         type: 'integer',
+        value: shown.quotaPercent,
         hint: `100 means no limit. Leave it empty ${user ? 'to keep the setting' : 'for 100'}.`,
       },
-      ...(user && { hasNewToken: { label: 'Replace the token. The old one stops working.', type: 'checkbox' } }),
+      ...(user && { hasNewToken: tokenField }),
     },
     submitText: user ? 'Save' : 'Create',
-    run: async (values, { signal }) => {
+    run: async values => {
       const { name = user?.name ?? '', read, write, admin, backup, quotaPercent, hasNewToken = true } = values;
-      if (user) {
-        await throwIfChanged(user, signal);
-      }
       const permissions = {
-        read: parsePrefixes(read, user?.permissions.read),
-        write: parsePrefixes(write, user?.permissions.write),
-        admin: parsePrefixes(admin, user?.permissions.admin),
+        read: parsePrefixes(read, 'Read'),
+        write: parsePrefixes(write, 'Write'),
+        admin: parsePrefixes(admin, 'Admin'),
         backup,
       };
+
+      // An update replaces all permissions. It must not undo what another admin has done in the meantime.
+      const keepsPermissions = user && Object.keys(stored).every(field => values[field] === stored[field]);
+      const change = keepsPermissions && !hasNewToken ? {} : { permissions, expectedPermissions: user?.permissions };
       const method = user ? 'PATCH' : 'PUT';
-      const save = tokenSha256 => send(method, userPath(name), { permissions, quotaPercent, tokenSha256 });
+      const save = tokenSha256 => send(method, userPath(name), { ...change, quotaPercent, tokenSha256 });
       if (hasNewToken) {
         return saveWithNewToken(name, save, isFirst || (name === self && getToken()));
       }
       await save();
       return `Saved ${name}.`;
     },
+    reload: async (values, { signal }) =>
+      editUser(await get(userPath(user.name), {}, signal), users, self, findEdits(values)),
   });
-}
-
-/** An update replaces all permissions. It must not undo what another admin has done in the meantime. */
-async function throwIfChanged({ name, permissions }, signal) {
-  const current = await get(userPath(name), {}, signal);
-  if (JSON.stringify(current.permissions) !== JSON.stringify(permissions)) {
-    throw new Error(`The user '${name}' was changed after you opened this dialog. Nothing was saved.`);
-  }
 }
 
 function describeCredentials({ hasToken, oldTokenCount, identities = [] }) {
