@@ -26,7 +26,11 @@ public sealed class ImportTests(SharedMember shared)
     public async Task Bad_row_in_a_file_prevents_the_whole_import()
     {
         var cluster = await shared.GetClusterAsync();
-        await File.WriteAllTextAsync(Path.Combine(cluster.WorkingDirectory, _name), $"{_name},41\nb,x\n");
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.WorkingDirectory, _name),
+            $"{_name},41\nb,x\n",
+            TestContext.Current.CancellationToken
+        );
 
         AssertFailed(await cluster.RunOrdoAsync("seq", "import", _name), "Line 2 has 'x'", "Nothing was imported");
         AssertFailed(await cluster.RunOrdoAsync("seq", "get", _name), "no sequence");

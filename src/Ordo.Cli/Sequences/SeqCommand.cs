@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Import;
 using Ordo.Cli.Registers;

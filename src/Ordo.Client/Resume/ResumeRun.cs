@@ -203,17 +203,19 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             };
     }
 
-    private Task ClosePermanentlyAsync(string name, string throughPeriod) =>
-        client.WriteInvoker.InvokeAsync(
-            static (member, request, call) => member.Registers.ClosePeriodsAsync(request, call),
-            new ClosePeriodsRequest
-            {
-                Name = name,
-                ThroughPeriod = throughPeriod,
-                Permanent = true,
-            },
-            stop
-        );
+    private async Task ClosePermanentlyAsync(string name, string throughPeriod) =>
+        await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Registers.ClosePeriodsAsync(request, call),
+                new ClosePeriodsRequest
+                {
+                    Name = name,
+                    ThroughPeriod = throughPeriod,
+                    Permanent = true,
+                },
+                stop
+            )
+            .ConfigureAwait(false);
 
     private async Task SendAsync(ResumeSequenceRequest resume)
     {

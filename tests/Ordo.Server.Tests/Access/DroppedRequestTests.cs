@@ -1,12 +1,10 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Options;
-using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.Multiplexing;
 using Ordo.Server.Tests.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Hosting;
 using Ordo.Server.Tests.ZooKeeper.Wire;
-using Ordo.StateMachine;
 using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Server.Tests.Access;

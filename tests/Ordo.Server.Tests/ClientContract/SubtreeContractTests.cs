@@ -79,7 +79,7 @@ public sealed class SubtreeContractTests(ClientContractFixture clients) : IClass
 
     private Task<long> CreateAsync(params string[] paths) => Client.CreateAllAsync(InRoot(paths));
 
-    private Task RestrictAsync(string path, AclPermissions permissions) =>
+    private Task<NodeResult> RestrictAsync(string path, AclPermissions permissions) =>
         Client
             .GetNode(_root + path)
             .UpdateAclAsync([new() { Permissions = permissions }], cancellationToken: Cancellation);

@@ -46,9 +46,9 @@ internal sealed partial class RegisterTable
         }
 
         // Periods reopen one at a time, so a mistyped year would be hard to undo. Some time zones are a day ahead.
-        var today = DateOnly.FromDateTime(DateTime.UnixEpoch.AddMilliseconds(context.WallClockMs));
+        var today = new DateOnly(1970, 1, 1).DayNumber + (context.WallClockMs / TimeSpan.MillisecondsPerDay);
         var isUsed = through <= register.LatestUsedPeriodStart;
-        if (through.DayNumber > today.DayNumber + 1 && !isUsed)
+        if (through.DayNumber > today + 1 && !isUsed)
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotBegun);
         }

@@ -51,8 +51,8 @@ internal sealed partial class RegisterTable
     public (CommandStatus Status, PeriodReport? Report) DescribePeriod(
         string name,
         string period,
-        int limit,
-        string after
+        int limit = int.MaxValue,
+        string after = ""
     )
     {
         if (_sequences.Find(name)?.NumberRegister is not { } register)

@@ -14,7 +14,8 @@ internal sealed class ConsoleDriver(BenchCluster cluster) : HttpDriver(cluster)
             "register-view" => ViewRegisterAsync,
             "tree-view" => ViewNodeAsync,
             "exports" => call => CountCsvRowsAsync($"sequences/{call.Name}/register"),
-            "reports" or "checks" or "backups" => base.FindCall(feature),
+            "reports" => ViewReportAsync,
+            "checks" or "backups" => base.FindCall(feature),
             _ => null,
         };
 
@@ -29,10 +30,9 @@ internal sealed class ConsoleDriver(BenchCluster cluster) : HttpDriver(cluster)
         return WriteAsync($"topics/{call.Name}/publish", body);
     }
 
-    /// <remarks>The console also sends the expected version, which concurrent callers could not know.</remarks>
+    /// <remarks>The console also checks the version, which concurrent callers could not know.</remarks>
     private async Task<long> UpdateNodeAsync(Request call)
     {
-        await GetAsync($"nodes{call.Path}?view=metadata");
         var operation = new { update = new { path = call.Path, data = call.Input } };
         var response = await SendAsync(HttpMethod.Post, "tree/commit", new { operations = new[] { operation } });
         return GetVersion(response.GetProperty("results")[0]);
@@ -43,6 +43,12 @@ internal sealed class ConsoleDriver(BenchCluster cluster) : HttpDriver(cluster)
     {
         await GetAsync($"sequences/{call.Name}");
         return await CountAsync($"sequences/{call.Name}/register?descending=true&limit={PageSize + 1}", "entries") - 1;
+    }
+
+    private async Task<long> ViewReportAsync(Request call)
+    {
+        var report = await GetAsync($"sequences/{call.Name}/periods/{Fixtures.Period}/report");
+        return report.GetProperty("sections")[1].GetProperty("rows").GetArrayLength();
     }
 
     private async Task<long> ViewNodeAsync(Request call)

@@ -16,7 +16,7 @@ internal sealed class GrpcDriver : TaskDriver
     private readonly TopicService.TopicServiceClient _topics;
     private readonly LockService.LockServiceClient _locks;
     private readonly NodeService.NodeServiceClient _nodes;
-    private readonly Lazy<Task<Lease>> _lease;
+    private readonly Task<Lease> _lease;
 
     public GrpcDriver(BenchCluster cluster)
         : base(cluster.Inputs)
@@ -31,7 +31,7 @@ internal sealed class GrpcDriver : TaskDriver
         _locks = new(_channel);
         _nodes = new(_channel);
         var leases = new LeaseService.LeaseServiceClient(_channel);
-        _lease = new(() => leases.CreateLeaseAsync(new() { Ttl = TimeSpan.FromHours(1).ToDuration() }).ResponseAsync);
+        _lease = leases.CreateLeaseAsync(new() { Ttl = TimeSpan.FromHours(1).ToDuration() }).ResponseAsync;
     }
 
     protected override Call? FindCall(string feature) =>
@@ -110,7 +110,7 @@ internal sealed class GrpcDriver : TaskDriver
 
     private async Task<long> LockAsync(Request call)
     {
-        var lease = await _lease.Value;
+        var lease = await _lease;
         var grant = await _locks.AcquireLockAsync(new() { Name = call.LockName, LeaseId = lease.Id });
         await _locks.ReleaseLockAsync(new() { Name = call.LockName, LeaseId = lease.Id });
         return (long)grant.Token;
