@@ -58,6 +58,10 @@ public sealed class FieldNameTests
         "ResumeCounter",
         // Only the CLI and the console check files of numbers.
         "NumberDifference",
+        // Only the CLI and the console show reports.
+        "PeriodTotals",
+        "ReportRow",
+        "ReportSection",
         // A client reads the audit log as a topic.
         "AuditRecord",
         // The client manages its session itself.
@@ -98,6 +102,12 @@ public sealed class FieldNameTests
         "RegisterFilter.onlyExceptions",
         // Only a report reads at an earlier position.
         "ListEntriesRequest.position",
+        // Only the CLI and the console list deleted names.
+        "Sequence.deleted",
+        "Sequence.nextId",
+        // Only the console warns with the first, and guards an edit with the second.
+        "AdvanceSequenceResponse.closedPeriod",
+        "UpdateUserRequest.expectedPermissions",
         // The handle has the name.
         "PublishResponse.name",
     ];

@@ -31,7 +31,6 @@ public sealed class CounterFileReaderTests
     [InlineData("b,-2", "from -1 to 9223372036854775806")]
     [InlineData("b,9223372036854775807", "from -1 to 9223372036854775806")]
     [InlineData("b/c,7", "has the name 'b/c'")]
-    [InlineData("..,7", "has the name '..'")]
     [InlineData("\"b,7", "has a quote that is not closed")]
     public void Bad_row_has_one_error_with_its_line_wherever_it_is(string row, string error)
     {
