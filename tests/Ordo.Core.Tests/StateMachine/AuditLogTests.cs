@@ -399,7 +399,10 @@ public sealed class AuditLogTests
         _driver.SenderPrincipal = CreateUser("root", Permission.Admin);
         Require(new CreateUserCommand("shop", default, [new(Permission.Write, "")]), "user.create");
         Require(new UpdateUserCommand("shop", QuotaPercent: 10), "user.update");
-        var conditional = new UpdateUserCommand("shop", QuotaPercent: 20) { ExpectedRules = [new(Permission.Write, "")] };
+        var conditional = new UpdateUserCommand("shop", QuotaPercent: 20)
+        {
+            ExpectedRules = [new(Permission.Write, "")],
+        };
         Require(conditional, "user.update");
         Require(new DeleteUserCommand("shop"), "user.delete");
     }

@@ -92,6 +92,7 @@ internal sealed class SampleLog
             [new CreateNode("/c", [], NodeLifetime.Container), new CreateNode("/c/d", [])],
             [new CreateNode("/e", [], NodeLifetime.Ttl, TtlMs: TtlMs)],
             [new CheckNode("/a", 0), new SetNodeData("/a", [2]), new DeleteNode("/c/d")],
+            [new CheckNode("/a", ExpectedCreatedPosition: log.State.Position + 1)],
             [new SetNodeAcl("/a", [new AclEntry(NodePermissions.Read, "ip", "10.0.0.0/8")])],
         ];
         foreach (var operations in transactions)
@@ -122,6 +123,7 @@ internal sealed class SampleLog
         log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
         log.Append(new TrimRegisterCommand("b", "2026"));
+        log.Append(new ClosePeriodsCommand("a", "2026"));
         return log;
     }
 

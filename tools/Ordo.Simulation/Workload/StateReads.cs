@@ -33,6 +33,13 @@ internal static class StateReads
         new("ISequencesView.FindLastIdOfDeleted", (state, random) =>
             $"{state.Sequences.FindLastIdOfDeleted(PickSequenceName(state, random))}"
         ),
+        new("ISequencesView.FindDeleted", (state, random) =>
+            $"{state.Sequences.FindDeleted(PickSequenceName(state, random))}"
+        ),
+        new("ISequencesView.FindLastUseMs", (state, random) =>
+            $"{state.Sequences.FindLastUseMs(PickSequenceName(state, random))}"
+        ),
+        new("IRegistersView.FindClosedPeriodsToRaise", ReadClosedPeriodsToRaise),
         new("IRegistersView.EnumerateCounters", (state, random) =>
             JoinWithCommas(state.Registers.EnumerateCounters(PickSequenceName(state, random)).Take(MaxListedNames))
         ),
@@ -233,6 +240,13 @@ internal static class StateReads
             _ => new PublishCommand(PickTopicName(random), [new MessageContent(new byte[1])], IdempotencyKey: key),
         };
         return $"{state.TryFindStoredResult(PickSessionRequestId(state, random), command, Principal.System, out var result)} {result}";
+    }
+
+    private static string ReadClosedPeriodsToRaise(IStateView state, SeededRandom random)
+    {
+        var name = PickSequenceName(state, random);
+        var number = state.Registers.Summarize(name)?.LastNumber + "9";
+        return JoinWithCommas(state.Registers.FindClosedPeriodsToRaise(name, [number]));
     }
 
     private static string PickSequenceName(IStateView state, SeededRandom random)

@@ -35,7 +35,7 @@ internal sealed class RequestBinder
         ];
         QueryFields = Fields
             .Except(PathFields.Select(parameter => parameter.Field))
-            .Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>())
+            .Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>() && !IsExpectedObject(field))
             .SelectMany(Flatten)
             .Where(parameter => !FieldBinder.IsObject(parameter.Field))
             .GroupBy(parameter => parameter.Field.JsonName)
@@ -93,6 +93,10 @@ internal sealed class RequestBinder
 
         return request;
     }
+
+    /// <summary>Such a condition needs the body, because its fields have the same names as the new values.</summary>
+    private static bool IsExpectedObject(FieldDescriptor field) =>
+        FieldBinder.IsObject(field) && field.Name.StartsWith("expected_", StringComparison.Ordinal);
 
     private static IEnumerable<(FieldDescriptor? Parent, FieldDescriptor Field)> Flatten(FieldDescriptor field) =>
         FieldBinder.IsObject(field) && !field.IsRepeated

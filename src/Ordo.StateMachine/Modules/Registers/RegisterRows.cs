@@ -49,6 +49,14 @@ internal readonly record struct RegisterRow(
     /// <remarks>The row does not store an owner. <see cref="Register"/> charges the owner of the sequence.</remarks>
     public Charge Charge => Charge.None;
 
+    /// <remarks>It checks every field, so that the hash notices a flipped bit in any of them.</remarks>
+    private bool HasFieldsOfSecondLevel =>
+        LastDroppedId != 0
+        || LastDroppedNumber is not null
+        || ClosedBefore != default
+        || ClosedAtMs != 0
+        || PermanentlyClosedBefore != default;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.Register);
@@ -58,7 +66,7 @@ internal readonly record struct RegisterRow(
         writer.WriteVarUInt64((ulong)MaxLength);
         writer.WriteVarUInt64(CompleteSinceLogPosition);
         writer.WriteVarUInt64((ulong)TrimmedBefore.DayNumber);
-        if (LastDroppedNumber is not null || ClosedBefore != default)
+        if (HasFieldsOfSecondLevel)
         {
             writer.WriteVarUInt64((ulong)LastDroppedId);
             writer.WriteString(LastDroppedNumber ?? "");

@@ -37,7 +37,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             new NumberRequests<IssueNumbersFields>(this).Execute
         );
         registry.AddCommand(CreateRegisterCommand.Definition, (command, context) =>
-            _sequences.RecordUseIfOk(command.RegisterName, CreateRegister(command, context), context)
+            _sequences.RecordUseIfChanged(command.RegisterName, CreateRegister(command, context), context)
         );
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));

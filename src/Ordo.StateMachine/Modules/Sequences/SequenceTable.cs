@@ -31,17 +31,17 @@ internal sealed partial class SequenceTable(ModuleServices services)
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, new NumberRequests<NextIdsFields>(this).Execute);
         registry.AddCommand(CreateSequenceCommand.Definition, (command, context) =>
-            RecordUseIfOk(command.Name, Declare(command, context), context)
+            RecordUseIfChanged(command.Name, Declare(command, context), context)
         );
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(DeleteSequenceCommand.ConditionalDefinition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(ExpireSequenceKeysCommand.Definition, ExpireKeys);
         registry.AddCommand(AdvanceSequenceCommand.Definition, (command, context) =>
-            RecordUseIfOk(command.Name, Advance(command, context), context)
+            RecordUseIfChanged(command.Name, Advance(command, context), context)
         );
         registry.AddCommand(ResumeSequenceCommand.Definition, (command, context) =>
-            RecordUseIfOk(command.Name, Resume(command, context), context)
+            RecordUseIfChanged(command.Name, Resume(command, context), context)
         );
         registry.AddCommand(ResumeNewNamesCommand.Definition, (_, _) => ResumeNewNames());
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
