@@ -36,9 +36,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             IssueNumbersCommand.Definition,
             new NumberRequests<IssueNumbersFields>(this).Execute
         );
-        registry.AddCommand(CreateRegisterCommand.Definition, (command, context) =>
-            _sequences.RecordUseIfChanged(command.RegisterName, CreateRegister(command, context), context)
-        );
+        registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));

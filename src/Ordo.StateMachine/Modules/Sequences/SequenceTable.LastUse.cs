@@ -40,7 +40,7 @@ internal sealed partial class SequenceTable
     }
 
     /// <summary>An administrative command without an effect has no audit record, so it must change nothing.</summary>
-    internal CommandResult RecordUseIfChanged(string name, in CommandResult result, CommandContext context) =>
+    private CommandResult RecordUseIfChanged(string name, in CommandResult result, CommandContext context) =>
         result.ChangedNothing ? result : RecordUseIfOk(name, result, context);
 
     /// <remarks>The hour can be lower than the stored one, which corrects that of a member with a fast clock.</remarks>

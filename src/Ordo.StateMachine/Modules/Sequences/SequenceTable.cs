@@ -30,9 +30,7 @@ internal sealed partial class SequenceTable(ModuleServices services)
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, new NumberRequests<NextIdsFields>(this).Execute);
-        registry.AddCommand(CreateSequenceCommand.Definition, (command, context) =>
-            RecordUseIfChanged(command.Name, Declare(command, context), context)
-        );
+        registry.AddCommand(CreateSequenceCommand.Definition, Declare);
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(DeleteSequenceCommand.ConditionalDefinition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
