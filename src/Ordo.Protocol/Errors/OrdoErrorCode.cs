@@ -116,7 +116,7 @@ public enum OrdoErrorCode
     /// <remarks>Export the numbers in use, and run <c>ordo seq resume</c>.</remarks>
     SequenceSuspended = 18,
 
-    /// <summary>The sequence has reached its largest ID, the maximum length of a number, or 10,000 series.</summary>
+    /// <summary>The sequence has reached its largest ID, the maximum length of a number, or 60,000 series.</summary>
     /// <remarks>Request fewer IDs, use a shorter or existing series, or use a new sequence.</remarks>
     Exhausted = 19,
 
