@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Google.Protobuf.WellKnownTypes;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -160,6 +161,15 @@ internal sealed class FakeMember : IAsyncDisposable
                 if (HttpErrorSelector(method) is { } status)
                 {
                     http.Response.StatusCode = (int)status;
+                    return Task.CompletedTask;
+                }
+
+                // A member has its own text for an unknown rpc, by which the client tells it from a proxy.
+                if (http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is null)
+                {
+                    http.Response.ContentType = "application/grpc";
+                    http.Response.Headers["grpc-status"] = $"{(int)StatusCode.Unimplemented}";
+                    http.Response.Headers["grpc-message"] = $"There is no method {http.Request.Path}.";
                     return Task.CompletedTask;
                 }
 
