@@ -80,7 +80,7 @@ public sealed class EtcdTerminationTests
 
     [Theory]
     [InlineData("ordo/log/", TerminatedExitCode, "Its log has been deleted")]
-    [InlineData("ordo/", 1, "etcd has no record")]
+    [InlineData("ordo/", 1, "etcd has no record|holds no cluster")] // The member may write a key before it stops.
     [Tier(TestTier.Integration)]
     public async Task Deleting_the_keys_does_not_revive_a_member(string prefix, int exitCode, string message)
     {
@@ -102,7 +102,7 @@ public sealed class EtcdTerminationTests
         Assert.NotEqual(0, await cluster.GetMemberProcess(1).WaitForExitAsync());
         Assert.NotEqual(HttpStatusCode.OK, (await lateRequest)?.StatusCode);
         Assert.Equal(exitCode, await cluster.StartMember(1).WaitForExitAsync());
-        Assert.Contains(message, cluster.GetMemberStderrLines(1)[^1], StringComparison.Ordinal);
+        Assert.Matches(message, cluster.GetMemberStderrLines(1)[^1]);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class DroppedRequestTests
         }
 
         var client = await member.ConnectAsync(ping: false);
-        await client.FailsAsync(ZkError.BadArguments, ZkRequest.Create("/a/.."));
+        await client.FailsAsync(ZkError.BadArguments, ZkRequest.Create("relative"));
         await member.Log.WaitForMessageAsync(LogLevel.Information, "action=Commit");
         await client.FailsAsync(ZkError.AuthFailed, ZkRequest.Auth("sasl", "secret"));
         await member.Log.WaitForMessageAsync(LogLevel.Information, "unknown scheme");

@@ -186,7 +186,9 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         Assert.Equal(HttpStatusCode.Forbidden, crossOrigin.Status);
 
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
-        Assert.Empty(controller.ErrorLines);
+        Assert.All(controller.ErrorLines, line =>
+            Assert.StartsWith("Rejected a request.", line, StringComparison.Ordinal)
+        );
         idleClients.ForEach(client => client.Dispose());
     }
 

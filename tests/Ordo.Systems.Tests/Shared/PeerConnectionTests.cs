@@ -60,6 +60,7 @@ public sealed class PeerConnectionTests : IAsyncDisposable
         }
 
         Run(_dialingNode, dialer.RunAsync);
+        Assert.Contains("its peer has not read", await _dialingNode.ReadEventAsync());
         await _dialingNode.ExpectAsync("node 2 disconnected");
         dialer.Send("next");
         await _listeningNode.ExpectAsync("node 1 disconnected", "node 1: next");
