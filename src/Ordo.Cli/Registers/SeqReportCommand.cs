@@ -150,6 +150,7 @@ internal static class SeqReportCommand
                 ["period"] = report.Request.Period,
                 ["state"] = report.State,
                 ["counters"] = ToJson(report.Counters),
+                ["mayLackNumbers"] = report.MayLackNumbers,
                 ["exceptions"] = report.Exceptions is { } entries ? ToJson(entries) : null,
                 ["exceptionalChanges"] = ToJson(report.ExceptionalChanges),
                 ["changes"] = ToJson(report.Changes),

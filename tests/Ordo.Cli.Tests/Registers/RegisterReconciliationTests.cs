@@ -139,6 +139,32 @@ public sealed class RegisterReconciliationTests
         Assert.Equal("in use 2 times", Assert.Single(reconciliation.Finish().Differences).Description);
     }
 
+    [Theory]
+    [InlineData("2026-07-2", 1, 0)]
+    [InlineData("2025-07-9", 1, 0)]
+    [InlineData("2026-06-1", 0, 1)]
+    [InlineData("2027-07-1", 0, 1)]
+    public void Number_beyond_a_permanently_closed_counter_is_trimmed(string document, long trimmed, long foreign)
+    {
+        var register = new RegisterDetails(Register) { PermanentlyClosedThrough = "2026" };
+        register.Periods.Add(
+            new RegisterPeriod
+            {
+                Name = "2026",
+                Start = 1,
+                LastId = 1,
+            }
+        );
+        var reconciliation = new RegisterReconciliation(register, new());
+        reconciliation.AddDocument("2026-07-1");
+        reconciliation.AddDocument(document);
+        reconciliation.Compare(CreateEntry(1));
+
+        var result = reconciliation.Finish();
+
+        Assert.Equal((trimmed, foreign), (result.TrimmedCount, result.ForeignCount));
+    }
+
     private static RegisterEntry CreateEntry(int id) =>
         new(CreateUndatedEntry(id, EntryKind.Issued)) { Date = "2026-07-15" };
 

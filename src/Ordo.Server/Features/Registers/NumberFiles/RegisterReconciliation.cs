@@ -251,8 +251,19 @@ internal sealed class RegisterReconciliation
                 return;
             }
 
+            // The cluster before a restore has trimmed such a period, so it may have issued numbers beyond the counter.
+            var counter = _periods.GetValueOrDefault((period, series));
+            var isPermanentlyClosed =
+                _register.HasPermanentlyClosedThrough
+                && string.CompareOrdinal(period, _register.PermanentlyClosedThrough) <= 0;
+            if (isPermanentlyClosed && (counter is null || id > counter.LastId))
+            {
+                _result.TrimmedCount++;
+                return;
+            }
+
             // A series that has no numbers yet starts at the start ID of its period.
-            var known = _periods.GetValueOrDefault((period, series)) ?? _periods.GetValueOrDefault((period, ""));
+            var known = counter ?? _periods.GetValueOrDefault((period, ""));
             var isBeforeFirstPeriod =
                 _register is { OmittedPeriodCount: 0, HasTrimmedThrough: false, Periods: [var first, ..] }
                 && string.CompareOrdinal(period, first.Name) < 0;

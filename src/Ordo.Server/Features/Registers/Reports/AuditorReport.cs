@@ -14,6 +14,10 @@ internal sealed class AuditorReport(GetReportRequest request, GetPeriodResponse 
     /// <summary>The most series, and the most closings of other periods, unless all are requested.</summary>
     public const int MaxRows = 50;
 
+    private const string MissingNumbersNote =
+        "The last numbers and the counts can be too low, and series can be missing. The cluster before a restore had "
+        + "trimmed this period, so the numbers that it issued after the backup are not all known.";
+
     public GetReportRequest Request => request;
 
     public List<RegisterPeriod> Counters { get; } = [.. period.Counters.Where(counter => counter.HasFirstNumber)];
@@ -26,6 +30,12 @@ internal sealed class AuditorReport(GetReportRequest request, GetPeriodResponse 
     public List<AuditRecord> Changes { get; } = [];
 
     public Timestamp? HistoryStart { get; set; }
+
+    /// <summary>
+    /// Whether the period was closed permanently, because the cluster before a restore had trimmed it. That cluster may
+    /// have issued numbers which this one has never learned of.
+    /// </summary>
+    public bool MayLackNumbers { get; private set; }
 
     public int RowCount => Counters.Count + (Exceptions?.Count ?? 0) + ExceptionalChanges.Count + Changes.Count;
 
@@ -76,6 +86,9 @@ internal sealed class AuditorReport(GetReportRequest request, GetPeriodResponse 
         {
             ExceptionalChanges.Add(record);
         }
+
+        // A name that was purged and created again starts over with open periods.
+        MayLackNumbers = record.Action != "sequence.create" && (MayLackNumbers || ClosesPeriodPermanently(record));
 
         // After a trim, only the audit log still says who voided a number, and why.
         var isTrimmedVoid = Exceptions is null && record.Action == "number.void";
@@ -147,6 +160,11 @@ internal sealed class AuditorReport(GetReportRequest request, GetPeriodResponse 
         ];
     }
 
+    private bool ClosesPeriodPermanently(AuditRecord record) =>
+        record.Action == "sequence.close"
+        && record.Details.ContainsKey("permanent")
+        && string.CompareOrdinal(request.Period, record.Details["throughPeriod"]) <= 0;
+
     private ReportSection DescribeCounters()
     {
         string[] columns = ["series", "first", "last", "issued", "void", "skipped", "restored"];
@@ -162,6 +180,14 @@ internal sealed class AuditorReport(GetReportRequest request, GetPeriodResponse 
                 $"All {totals.CounterCount} series: {totals.IssuedCount} issued, {totals.VoidedCount} void, "
                 + $"{totals.SkippedCount} skipped, {totals.RestoredCount} restored."
                 + (section.Shortened ? $" Only the first {Counters.Count} are listed." : "");
+        }
+
+        if (MayLackNumbers && Exceptions is not null)
+        {
+            section.Note =
+                Counters.Count == 0
+                    ? $"none known. {MissingNumbersNote}"
+                    : $"{MissingNumbersNote} {section.Note}".TrimEnd();
         }
 
         return section;
