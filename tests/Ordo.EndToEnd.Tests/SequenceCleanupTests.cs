@@ -49,6 +49,15 @@ public sealed class SequenceCleanupTests(SharedMember shared)
         Assert.Equal([$"deleted {_prefix}"], saved.AssertSuccess());
     }
 
+    [Fact]
+    public async Task Common_error_is_printed_once()
+    {
+        var result = await DeleteAsync(string.Concat(Enumerable.Range(0, 200).Select(index => $"{_prefix}.{index}\n")));
+
+        Assert.Equal((ExitCodes.Rejected, 3), (result.ExitCode, result.ErrorLines.Count));
+        Assert.Contains("199 more sequences have the same error", result.ErrorLines[1], StringComparison.Ordinal);
+    }
+
     private async Task<ProcessResult> DeleteAsync(string input, params string[] options)
     {
         var server = (await shared.GetClusterAsync()).GetMemberClient(1).ApiAddress;

@@ -123,9 +123,9 @@ internal static class SeqDeleteCommand
         {
             var finished = await Task.WhenAll(chunk.Select(request => TryDeleteAsync(client, request)));
             outcomes.AddRange(finished);
-            if (!wantsJson)
+            foreach (var deleted in finished.Where(outcome => outcome.Failure is null && !wantsJson))
             {
-                Array.ForEach(finished, outcome => Print(outcome, action));
+                Console.Out.WriteLine($"{action} {deleted.Name}");
             }
 
             if (finished.Any(outcome => outcome.StopsCommand))
@@ -143,6 +143,11 @@ internal static class SeqDeleteCommand
         {
             StandardError.WriteLine("The input names no sequence, so nothing was deleted.");
         }
+        else
+        {
+            var failed = outcomes.Where(outcome => outcome.Failure is not null);
+            SequenceErrorList.Print(failed.Select(outcome => (outcome.Name, outcome.Failure!.Message)));
+        }
 
         // The exit code is that of the worst failure, and an unknown outcome has the highest.
         var failures = outcomes.Select(outcome => outcome.Failure).OfType<RequestFailedException>().ToList();
@@ -158,18 +163,6 @@ internal static class SeqDeleteCommand
                     + $"{failures.Count:N0} failed{doubt}.{rest}",
                 worst.ExitCode
             );
-        }
-    }
-
-    private static void Print(Outcome outcome, string action)
-    {
-        if (outcome.Failure is { } failure)
-        {
-            StandardError.WriteLine($"{outcome.Name}: {failure.Message}");
-        }
-        else
-        {
-            Console.Out.WriteLine($"{action} {outcome.Name}");
         }
     }
 
