@@ -22,6 +22,7 @@ internal static class ProtocolLimits
     public const int MaxLockValueBytes = 1024;
     public const int MaxNameLength = 200;
     public const int MaxSeriesLength = 40;
+    public const int MaxSeriesPerSequence = 60_000;
 
     /// <summary>The most series of earlier batches in the preview of a resume. They must fit one request.</summary>
     public const int MaxEarlierSeries = 10_000;

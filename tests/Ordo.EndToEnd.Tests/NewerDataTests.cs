@@ -265,6 +265,63 @@ public sealed class NewerDataTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Part(TestPart.Variants)]
+    public async Task Series_of_a_trimmed_and_deleted_sequence_repeat_no_number(bool exportsWhileRunning)
+    {
+        const string Next = "next inv --date 2025-05-01 --series";
+        await using var member = await RetiringMember.StartAsync();
+        await RunAllAsync(
+            member,
+            "seq create inv --format {series}/{yyyy}-{id} --period year",
+            $"{Next} A",
+            $"{Next} B"
+        );
+        var backup = await member.BackUpAsync();
+        await RunAllAsync(
+            member,
+            $"{Next} A --count 4",
+            $"{Next} B --count 4",
+            "seq close inv 2025",
+            "seq trim inv --through 2030 --yes",
+            "seq delete inv --yes"
+        );
+        if (exportsWhileRunning)
+        {
+            await RunAllAsync(member, "seq export-voids newer.json");
+            Directory.Delete(await member.RetireAsync(), recursive: true);
+            (await member.RestoreAsync(backup)).AssertSuccess();
+        }
+        else
+        {
+            await member.RetireAsync();
+            (await member.RestoreAsync($"{backup} --export-newer newer.json")).AssertSuccess();
+        }
+
+        await member.StartMemberAsync();
+        (await member.ResumeAsync(["inv,A/2025-1", "inv,B/2025-1"], "--voids newer.json")).AssertSuccess();
+
+        (await member.RunAsync($"{Next} A")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "closed");
+        Assert.Equal(["A/2026-1"], (await member.RunAsync("next inv --date 2026-05-01 --series A")).AssertSuccess());
+        Assert.Equal(
+            (true, true, false),
+            (await HasNoteAsync(2024), await HasNoteAsync(2025), await HasNoteAsync(2026))
+        );
+
+        var archived = Enumerable.Range(1, 5).SelectMany(id => new[] { $"A/2025-{id}", $"B/2025-{id}" });
+        await File.WriteAllLinesAsync(member.GetPath("archive.csv"), archived, Token);
+        var check = await member.RunAsync("seq check inv --used archive.csv --period 2025");
+        Assert.Equal(0, check.ExitCode);
+        Assert.Contains("4 numbers in use were trimmed", check.ErrorLines[^1], StringComparison.Ordinal);
+
+        async Task<bool> HasNoteAsync(int year) =>
+            (await member.RunAsync($"seq report inv --period {year}"))
+                .AssertSuccess()
+                .Any(line => line.Contains("can be too low", StringComparison.Ordinal));
+    }
+
     [Fact]
     [Part(TestPart.Variants)]
     public async Task Huge_IDs_are_exported_as_strings_and_an_exhausted_sequence_resumes_exhausted()

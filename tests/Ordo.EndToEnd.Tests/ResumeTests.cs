@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Microsoft.Data.Sqlite;
 using Ordo.Client;
 
@@ -112,6 +113,30 @@ public sealed class ResumeTests
             (await cluster.RunOrdoAndGetOutputAsync("seq", "ls"))
                 .Where(line => line.Contains("suspended", StringComparison.Ordinal))
                 .Select(line => line.Split(' ')[0]);
+    }
+
+    [Fact]
+    public async Task Common_error_is_printed_once_and_the_last_line_has_each_remedy()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await Task.WhenAll(Enumerable.Range(10, 20).Select(index => member.NextIdsAsync($"till-{index}")));
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "bills", "--format", "R-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "bills", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+
+        var result = await member.ResumeAsync(["bills,R-1"], "--all");
+
+        Assert.Collection(
+            result.ErrorLines,
+            line => Assert.StartsWith("ordo: till-10: 'till-10' cannot resume", line, StringComparison.Ordinal),
+            line => Assert.Contains("19 more sequences have the same error", line, StringComparison.Ordinal),
+            line => Assert.StartsWith("ordo: bills: The export ends at R-1", line, StringComparison.Ordinal),
+            line => Assert.Matches("21 sequences failed.* 20 sequences .*--skip N.* 1 sequence .*--accept-inc", line)
+        );
+        var json = await member.ResumeAsync(["bills,R-1"], "--all", "--json");
+        Assert.Equal(21, JsonNode.Parse(json.OutputLines[0])!["errors"]!.AsObject().Count);
     }
 
     [Fact]

@@ -188,11 +188,7 @@ internal static partial class SeqResumeCommand
             report.WriteLine(plan);
         }
 
-        foreach (var error in plan.Errors)
-        {
-            StandardError.WriteLine(error);
-        }
-
+        SequenceErrorList.Print(plan.ErrorsByName);
         return damage is null ? plan : throw new CommandException(damage);
     }
 
@@ -209,24 +205,47 @@ internal static partial class SeqResumeCommand
                 $"The run did not finish, and it is safe to repeat. {ClientErrors.GetMessage(failure)}"
             );
         }
+        finally
+        {
+            SequenceErrorList.Print(run.Rejections);
+        }
     }
 
     private static void ThrowIfFailed(ResumePlan plan, ResumeRun run)
     {
-        if (!run.Errors.IsEmpty)
+        if (run.Errors.IsEmpty)
         {
-            var hint = plan.Sequences.Exists(sequence => sequence is { IsMissing: true, Definition: null })
-                ? " Create a missing sequence with its original settings, or copy them with --create-like SEQUENCE."
-                : "";
-            if (plan.Sequences.Exists(sequence => sequence.IsIncomplete))
-            {
-                hint += " Only if you know that the export has every document, add --accept-incomplete with the names.";
-            }
-
-            throw new CommandException(
-                $"{FormatCount(run.Errors.Count)} failed. Fix the errors above, and run the command again.{hint}"
-            );
+            return;
         }
+
+        var message = $"{FormatCount(run.Errors.Count)} failed. Fix the errors above, and run the command again.";
+        var failed = plan.Sequences.FindAll(sequence => sequence.Errors.Count > 0);
+        if (failed.Exists(sequence => sequence is { IsMissing: true, Definition: null }))
+        {
+            message +=
+                " Create a missing sequence with its original settings, or copy them with --create-like SEQUENCE.";
+        }
+
+        var omittedCount = failed.Count(sequence =>
+            sequence
+                is { IsOmitted: true, HasFormat: false, IsRejected: true }
+                    and ({ IsSuspended: true } or { Definition: not null })
+        );
+        if (omittedCount > 0 && plan.Options.Skip is null)
+        {
+            message +=
+                $" The file omits {FormatCount(omittedCount)} of plain IDs. Add a row with the name and the "
+                + "highest ID of each, or add --skip N.";
+        }
+
+        if (failed.Count(sequence => sequence.IsIncomplete) is > 0 and var incompleteCount)
+        {
+            message +=
+                $" The export of {FormatCount(incompleteCount)} seems incomplete. Only if you know that it has "
+                + "every document, add --accept-incomplete with the names.";
+        }
+
+        throw new CommandException(message);
     }
 
     private static string Summarize(ResumeRun run)

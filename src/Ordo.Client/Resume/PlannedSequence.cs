@@ -67,7 +67,12 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     /// The last period that the old cluster has trimmed, or null. The last numbers of the periods through this one
     /// are unknown, so the resume closes them permanently.
     /// </summary>
-    public string? PeriodToClose { get; set; }
+    public string? PermanentlyCloseThrough { get; set; }
+
+    /// <summary>The periods to close one by one instead, at feature level 1.</summary>
+    public List<string> PeriodsToClose { get; } = [];
+
+    public bool ClosesPeriods => PermanentlyCloseThrough is not null || PeriodsToClose.Count > 0;
 
     /// <summary>The voids to repeat.</summary>
     public List<ExportedVoid> Voids { get; } = [];
@@ -94,7 +99,7 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
 
     public bool NeedsChange =>
         Errors.Count == 0
-        && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0 || PeriodToClose is not null);
+        && (IsMissing || IsSuspended || IsRaised || ConfirmsLastId || Voids.Count > 0 || ClosesPeriods);
 
     /// <summary>Whether the sequence would issue the highest number of a preview after the resume.</summary>
     public bool WouldIssue(ResumeCounter counter) =>

@@ -27,7 +27,7 @@ public sealed class ResumePlan
         Sequences = sequences;
         IsSuspended = isSuspended;
         Changes = sequences.FindAll(sequence => sequence.NeedsChange && (options.All || !sequence.IsOmitted));
-        Errors = [.. sequences.SelectMany(ListErrors, (sequence, error) => $"{sequence.Name}: {error}")];
+        Errors = [.. ErrorsByName.Select(error => $"{error.Name}: {error.Message}")];
         Warnings =
         [
             .. sequences.SelectMany(sequence => sequence.Warnings, (sequence, text) => $"{sequence.Name}: {text}"),
@@ -51,6 +51,9 @@ public sealed class ResumePlan
 
     internal List<PlannedSequence> Changes { get; }
 
+    internal IEnumerable<(string Name, string Message)> ErrorsByName =>
+        Sequences.SelectMany(ListErrors, (sequence, error) => (sequence.Name, error));
+
     /// <summary>Whether the cluster was restored, and has not resumed new names yet.</summary>
     internal bool IsSuspended { get; }
 
@@ -70,6 +73,11 @@ public sealed class ResumePlan
         var run = new ResumeRun(_client, this, text => progress?.Report(text), cancellationToken);
         await run.WaitForVotersAsync().ConfigureAwait(false);
         await run.ExecuteAsync().ConfigureAwait(false);
+        foreach (var (name, message) in run.Rejections)
+        {
+            progress?.Report($"{name}: {message}");
+        }
+
         if (!run.Errors.IsEmpty)
         {
             var text = new StringBuilder();

@@ -63,15 +63,26 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             );
         }
 
+        // A member of version 1.0.0-rc.1 reports no level.
+        var cluster = await client.GetClusterAsync(stop).ConfigureAwait(false);
+        var isLevelOne = cluster.FeatureLevel is null or 1;
         var withExports = all.Where(sequence => _exported.Contains(sequence.Name) && IsCovered(sequence));
-        await ResumeRun.ForEachAsync(withExports, CheckExportedAsync, stop).ConfigureAwait(false);
+        await ResumeRun
+            .ForEachAsync(withExports, sequence => CheckExportedAsync(sequence, isLevelOne), stop)
+            .ConfigureAwait(false);
+        await ResumeRun
+            .ForEachAsync(
+                all.Where(NewSeriesCheck.IsNeeded),
+                sequence => NewSeriesCheck.RunAsync(client, sequence, stop),
+                stop
+            )
+            .ConfigureAwait(false);
 
         // Until a preview has shown that a name is deleted, it seems to be misspelled.
         var named = all.Where(sequence => sequence is { IsOmitted: false, IsRejected: false, Errors.Count: 0 });
         await ResumeRun.ForEachAsync(named, CheckNamedAsync, stop).ConfigureAwait(false);
         RejectSimilarNames(all);
         await CheckUnknownRowsAsync(all).ConfigureAwait(false);
-        var cluster = await client.GetClusterAsync(stop).ConfigureAwait(false);
         var isSuspended = cluster.NewNamesSuspended || all.Exists(sequence => sequence.IsSuspended);
         if (options.All)
         {
@@ -174,7 +185,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
     }
 
-    private async Task CheckExportedAsync(PlannedSequence sequence)
+    private async Task CheckExportedAsync(PlannedSequence sequence, bool isLevelOne)
     {
         var exported = await SelectExportedAsync(sequence).ConfigureAwait(false);
         var voids = exported.SelectMany(item => item.Voids ?? []).DistinctBy(entry => entry.Number).ToList();
@@ -195,7 +206,16 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             sequence.Errors.Add(cause);
         }
 
-        await PlanClosingAsync(sequence, exported).ConfigureAwait(false);
+        var trimmedItems = exported.FindAll(item => item.TrimmedThrough is not null);
+        if (trimmedItems.Count > 0 && sequence is { IsDeleted: false, Errors.Count: 0 })
+        {
+            await PlanClosingAsync(sequence, trimmedItems, isLevelOne).ConfigureAwait(false);
+            if (isLevelOne)
+            {
+                SkipVoidsWithUnknownDigits(sequence, voids);
+            }
+        }
+
         if (voids.Count == 0 || sequence.IsDeleted || sequence.Errors.Count > 0)
         {
             return;
@@ -215,24 +235,55 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         }
     }
 
-    private async Task PlanClosingAsync(PlannedSequence sequence, List<ExportedSequence> exported)
+    private async Task PlanClosingAsync(PlannedSequence sequence, List<ExportedSequence> trimmedItems, bool isLevelOne)
     {
+        var details = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
+        var closing = new ClosingPlanner(client, sequence, details, stop);
+        List<string?> periods = [];
+        foreach (var item in trimmedItems)
+        {
+            var last = await FindLastCounterOfDeletedAsync(sequence, item).ConfigureAwait(false);
+            periods.Add(last is null ? item.TrimmedThrough : closing.LimitToUnknownPeriods(item.TrimmedThrough!, last));
+        }
+
         // The names of periods sort by date.
-        var trimmed = exported.Select(item => item.TrimmedThrough).Max(StringComparer.Ordinal);
-        if (trimmed is null || sequence.IsDeleted)
+        if (periods.Max(StringComparer.Ordinal) is not { } trimmed)
         {
             return;
         }
 
-        var own = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
-        if (string.CompareOrdinal(trimmed, own?.Register?.PermanentlyClosedThrough) > 0)
+        if (isLevelOne)
         {
-            sequence.PeriodToClose = trimmed;
-            sequence.Warnings.Add(
-                $"The periods through {trimmed} will be closed permanently. The old cluster has trimmed them, so their "
-                    + "last numbers are unknown."
-            );
+            await closing.PlanSingleClosingsAsync(trimmed).ConfigureAwait(false);
         }
+        else
+        {
+            closing.PlanPermanentClosing(trimmed);
+        }
+    }
+
+    /// <summary>Feature level 1 cannot void these, nor tell whether they belong to a closed period.</summary>
+    private static void SkipVoidsWithUnknownDigits(PlannedSequence sequence, List<ExportedVoid> voids)
+    {
+        var skipped = voids.FindAll(entry => entry.Number.Contains(UnknownDigit));
+        voids.RemoveAll(entry => entry.Number.Contains(UnknownDigit));
+        sequence.Warnings.AddRange(
+            skipped.Select(entry =>
+                $"{entry.Number} is not voided again, because feature level 1 needs all its digits. Unless the old "
+                + "cluster has trimmed its period, void it with any date of that period."
+            )
+        );
+    }
+
+    private async Task<ResumeCounter?> FindLastCounterOfDeletedAsync(PlannedSequence sequence, ExportedSequence item)
+    {
+        if (item is not { Deleted: true, LastNumbers: [.., var last] })
+        {
+            return null;
+        }
+
+        var request = ToRequest([new UsedNumber(sequence.Name, last)]);
+        return (await PreviewAsync(sequence, request).ConfigureAwait(false)).Counters.FirstOrDefault();
     }
 
     /// <summary>Leaves out a deleted sequence if its name has passed to one with other numbers.</summary>

@@ -26,6 +26,12 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
                 .Select(sequence => KeyValuePair.Create(sequence.Name, sequence.Errors[0]))
         );
 
+    /// <summary>Those of <see cref="Errors"/> that the plan did not predict.</summary>
+    public IEnumerable<(string Name, string Message)> Rejections =>
+        plan
+            .Changes.Where(change => Errors.ContainsKey(change.Name))
+            .Select(change => (change.Name, Errors[change.Name]));
+
     public int ResumedCount => _resumedCount;
 
     /// <summary>How many sequences were raised although they were not suspended.</summary>
@@ -124,9 +130,14 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
             }
 
             // From then on, a void that the counters of these periods have not reached counts as trimmed.
-            if (sequence.PeriodToClose is { } period)
+            if (sequence.PermanentlyCloseThrough is { } trimmed)
             {
-                await ClosePermanentlyAsync(sequence.Name, period).ConfigureAwait(false);
+                await ClosePermanentlyAsync(sequence.Name, trimmed).ConfigureAwait(false);
+            }
+
+            foreach (var period in sequence.PeriodsToClose)
+            {
+                await client.GetSequence(sequence.Name).ClosePeriodAsync(period, stop).ConfigureAwait(false);
             }
 
             var wasSuspended = sequence.Existing?.Suspended ?? plan.IsSuspended;
@@ -145,7 +156,6 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
         catch (OrdoRejectedException rejection)
         {
             Errors[sequence.Name] = rejection.Message;
-            report($"{sequence.Name}: {rejection.Message}");
         }
 
         var finished = Interlocked.Increment(ref _finishedCount);
@@ -165,7 +175,7 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
         {
             Interlocked.Increment(ref _resumedCount);
         }
-        else if (sequence.IsRaised || sequence.IsMissing || sequence.PeriodToClose is not null)
+        else if (sequence.IsRaised || sequence.IsMissing || sequence.ClosesPeriods)
         {
             Interlocked.Increment(ref _raisedCount);
         }
@@ -193,7 +203,7 @@ internal sealed class ResumeRun(OrdoClient client, ResumePlan plan, Action<strin
 
         // A number can be voided only once its counter has reached it. The same holds for closing a future period.
         var last = ToRequest(raises[^1].Used.Numbers, hasMore: false);
-        return (sequence.Voids.Count > 0 || sequence.PeriodToClose is not null ? raises : raises[..^1], last);
+        return (sequence.Voids.Count > 0 || sequence.ClosesPeriods ? raises : raises[..^1], last);
 
         ResumeSequenceRequest ToRequest(IEnumerable<string> batch, bool hasMore) =>
             new()

@@ -1,5 +1,6 @@
 using System.Text;
 using Ordo.Client;
+using Ordo.Protocol;
 using Ordo.StateMachine;
 using static Ordo.Server.Tests.Embedded.RestoredMember;
 
@@ -143,6 +144,71 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
         Assert.Equal(OrdoErrorCode.PeriodClosed, error.ErrorCode);
         var details = (await sequence.GetAsync(cancellationToken: Token))!;
         Assert.Equal("2025", ExportedSequence.From(details, counters: [], voids: []).TrimmedThrough);
+    }
+
+    [Theory]
+    [InlineData("{series}/{yyyy}/{id}", "B/2025/500", "2025", "2025")]
+    [InlineData("{series}/{yyyy}/{id}", "B/2025/500", "2099", "2025")]
+    [InlineData("{series}/{yyyy}/{id}", "B/2025/500", "2023", "2023")]
+    [InlineData("{yyyy}/{id}", "2025/500", "2025", "2024")]
+    public async Task Deleted_sequence_is_closed_only_where_its_last_numbers_are_unknown(
+        string format,
+        string last,
+        string trimmed,
+        string closed
+    )
+    {
+        var client = await StartAsync(_hosts, [new CreateRegisterCommand("inv", format, new(PeriodKind.Year))]);
+        var deleted = new ExportedSequence("inv", LastNumbers: [last], Deleted: true, TrimmedThrough: trimmed);
+
+        await ResumeAsync(client, All with { Voids = [new VoidExport([deleted], ids: [])] });
+
+        var details = (await client.GetSequence("inv").GetAsync(cancellationToken: Token))!;
+        Assert.Equal((false, closed), (details.Suspended, details.Register!.PermanentlyClosedThrough));
+    }
+
+    [Theory]
+    [InlineData(NumberPeriod.Never, PeriodKind.None)]
+    [InlineData(NumberPeriod.Year, PeriodKind.Year)]
+    [InlineData(NumberPeriod.Quarter, PeriodKind.Quarter)]
+    [InlineData(NumberPeriod.Month, PeriodKind.Month)]
+    [InlineData(NumberPeriod.Week, PeriodKind.Week)]
+    [InlineData(NumberPeriod.Day, PeriodKind.Day)]
+    public void Client_names_the_periods_as_the_cluster_does(NumberPeriod period, PeriodKind kind)
+    {
+        var rule = new PeriodRule(kind);
+        var (firstDay, lastDay) = (new DateOnly(2000, 1, 3), new DateOnly(2028, 3, 1));
+        var expected = Enumerable
+            .Range(firstDay.DayNumber, lastDay.DayNumber - firstDay.DayNumber + 1)
+            .Select(day => rule.GetPeriodName(rule.GetPeriodStartDate(DateOnly.FromDayNumber(day))))
+            .Distinct()
+            .ToList();
+
+        var names = PeriodNames.ListFromPreviousYear(period, expected[0], expected[^1]);
+
+        Assert.Equal(expected, names.SkipWhile(name => name != expected[0]));
+        Assert.True(rule.TryParsePeriodName(names[0], out _));
+        Assert.Empty(PeriodNames.ListFromPreviousYear(period, expected[0], "2026-13"));
+    }
+
+    [Fact]
+    public async Task More_new_series_than_one_preview_takes_are_checked_together_and_resume()
+    {
+        var client = await StartAsync(_hosts, [Backup[0], new IssueNumbersCommand("inv", ThisYear, Series: "A")]);
+        string[] CreateRows(int count) =>
+            ["inv,A/2026/1", .. Enumerable.Range(0, count).Select(index => $"inv,S{index}/2026/3")];
+        var rows = CreateRows(ProtocolLimits.MaxEarlierSeries + 2000);
+
+        var misspelled = await PlanAsync(client, All, [.. rows, "inv,s10500/2026/9"]);
+        var tooMany = await PlanAsync(client, All, CreateRows(SeriesRules.MaxSeriesPerRegister));
+        var mostAllowed = await PlanAsync(client, All, CreateRows(SeriesRules.MaxSeriesPerRegister - 1));
+        await ResumeAsync(client, All, rows);
+
+        Assert.Contains("'S10500' and 's10500'", Assert.Single(misspelled.Errors), StringComparison.Ordinal);
+        Assert.Contains("60,001 series", Assert.Single(tooMany.Errors), StringComparison.Ordinal);
+        Assert.False(misspelled.HasChanges || tooMany.HasChanges);
+        Assert.Empty(mostAllowed.Errors);
+        Assert.Equal("S11999/2026/4", await NextAsync(client, "S11999"));
     }
 
     [Fact]

@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Backups;
 
 /// <summary>
-/// Finds the voids and last numbers that a deletion, purge or trim has removed from an old cluster. Its audit log still
-/// has them.
+/// Finds the voids, last numbers and trimmed periods that a deletion, purge or trim has removed from an old cluster.
+/// Its audit log still has them.
 /// </summary>
 /// <remarks>
 /// After a purge, a name can belong to another sequence with the same numbers. A resume continues the sequence that the
@@ -17,7 +17,7 @@ internal static class DiscardedNumbers
     private const string VoidAction = "number.void";
 
     public static bool IsNeeded(AuditRecord record) =>
-        record.Action is CreateAction or VoidAction or "sequence.advance" || IsDeletion(record);
+        record.Action is CreateAction or VoidAction or "sequence.advance" || IsDeletion(record) || IsTrim(record);
 
     /// <summary>Returns what a newer state has discarded since the source of a restore.</summary>
     public static IEnumerable<ExportedSequence> Find(OtherState other, OrdoState source)
@@ -58,7 +58,11 @@ internal static class DiscardedNumbers
                     group.Key,
                     LastNumbers: [.. lastNumbers.OfType<string>()],
                     Voids: GetVoids(history),
-                    Deleted: true
+                    Deleted: true,
+                    TrimmedThrough: history
+                        .Where(IsTrim)
+                        .Select(record => record.FindDetail("throughPeriod"))
+                        .Max(StringComparer.Ordinal)
                 );
             }
         }
@@ -102,4 +106,9 @@ internal static class DiscardedNumbers
     }
 
     private static bool IsDeletion(AuditRecord record) => record.Action is "sequence.delete" or "sequence.purge";
+
+    /// <remarks>A permanent closing stands for a trim in the cluster before a restore.</remarks>
+    private static bool IsTrim(AuditRecord record) =>
+        record.Action == "sequence.trim"
+        || (record.Action == "sequence.close" && record.FindDetail("permanent") == "true");
 }
