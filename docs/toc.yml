@@ -1,3 +1,5 @@
+- name: Concepts
+  href: concepts.md
 - name: Tutorials
   href: tutorials/
 - name: Guides

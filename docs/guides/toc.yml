@@ -20,14 +20,12 @@
       href: ../../clients/typescript/README.md
     - name: ZooKeeper clients
       href: zookeeper.md
-    - name: ASP.NET Core
+    - name: ASP.NET Core and Aspire
       href: aspnet-core.md
     - name: Entity Framework Core
       href: entity-framework-core.md
     - name: Imports and recovery with EF Core
       href: entity-framework-core-recovery.md
-    - name: Aspire
-      href: aspire.md
     - name: DistributedLock provider
       href: ../../integrations/Ordo.DistributedLock/README.md
     - name: Embedding a member

@@ -6,10 +6,6 @@
   href: commands.md
 - name: CLI options and contexts
   href: cli.md
-- name: Lock commands
-  href: lock-commands.md
-- name: Tree limits
-  href: tree-limits.md
 - name: HTTP API
   href: http-api.md
 - name: HTTP routes

@@ -15,7 +15,7 @@ public sealed partial class DocumentedCommandsTests
     /// </summary>
     public static TheoryData<string> MarkdownPagePaths =>
         [
-            "README.md docs/tutorials/command-line.md docs/guides/document-numbers.md",
+            "README.md docs/concepts.md docs/tutorials/command-line.md docs/guides/document-numbers.md",
             "docs/reference/cli.md",
             "docs/reference/http-api.md",
             "docs/guides/migration.md",
