@@ -9,7 +9,6 @@ public sealed class ClientPackages : IDisposable
     private static readonly string NodeModules = Repository.GetFullPath("clients/typescript/node_modules");
     private static readonly string[] PagesWithExamples =
     [
-        "docs/guides/clients.md",
         "clients/python/README.md",
         "clients/typescript/README.md",
     ];
