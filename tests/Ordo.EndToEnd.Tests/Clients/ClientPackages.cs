@@ -7,11 +7,7 @@ namespace Ordo.EndToEnd.Tests.Clients;
 public sealed class ClientPackages : IDisposable
 {
     private static readonly string NodeModules = Repository.GetFullPath("clients/typescript/node_modules");
-    private static readonly string[] PagesWithExamples =
-    [
-        "clients/python/README.md",
-        "clients/typescript/README.md",
-    ];
+    private static readonly string[] PagesWithExamples = ["clients/python/README.md", "clients/typescript/README.md"];
 
     private readonly TemporaryFolder _folder = new();
     private readonly Lock _lock = new();
