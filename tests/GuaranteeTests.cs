@@ -39,6 +39,7 @@ public sealed class GuaranteeTests
             .Select(match => match.Groups["text"].Value);
     }
 
+    /// <summary>Pairs each indented line with the last line before it that is not indented.</summary>
     private static List<(string Guarantee, string Project, string Name)> ReadListedTests()
     {
         var tests = new List<(string Guarantee, string Project, string Name)>();
