@@ -14,14 +14,8 @@
   href: simulator.md
 - name: Fault injection
   href: fault-injection.md
-- name: Hostile clients
-  href: hostile-clients.md
-- name: Crash points
-  href: crash-points.md
 - name: Fuzzing
   href: ../../tools/Ordo.Fuzzer/README.md
-- name: Mutation testing
-  href: mutation-testing.md
 - name: Adding a command
   href: adding-a-command.md
 - name: Reference systems
