@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,16 +29,6 @@ internal static class ReadmeSamples
         builder.Services.AddHealthChecks().AddOrdo();
         #endregion
     }
-
-    #region In a service
-    public sealed class InvoiceService(IOrdoClient ordo)
-    {
-        private readonly ISequence _numbers = ordo.GetSequence("invoices", mustExist: true);
-
-        public async Task<long> GetInvoiceNumberAsync(string orderId, CancellationToken cancellationToken) =>
-            await _numbers.NextAsync(idempotencyKey: orderId, cancellationToken);
-    }
-    #endregion
 
     public static async Task<long?> HandleFailuresAsync(ISequence orders, string orderId)
     {
@@ -88,44 +77,6 @@ internal static class ReadmeSamples
     }
 #pragma warning restore CA2016
 
-    public static async Task ReadAsConsumerAsync(
-        ITopic prices,
-        Func<TopicMessage, CancellationToken, Task> processMessage,
-        CancellationToken cancellationToken
-    )
-    {
-        #region Consumers
-        // Resumes at the offset that the cluster has stored for this consumer.
-        var billing = prices.GetConsumer("billing");
-
-        // A message is acknowledged once the handler has returned. After a crash, recent messages may be repeated.
-        await billing.ConsumeAsync((message, token) => processMessage(message, token), cancellationToken);
-        #endregion
-    }
-
-    public static async Task ReadWithStoredCursorAsync(
-        ITopic prices,
-        DbConnection database,
-        Func<Task<TopicCursor>> loadCursor,
-        Func<TopicMessage, DbTransaction, Task> processMessage,
-        Func<TopicCursor, DbTransaction, Task> saveCursor,
-        CancellationToken cancellationToken
-    )
-    {
-        #region Cursor stored in a database
-        // On the first run, loadCursor returns new TopicCursor().
-        await foreach (
-            var message in prices.WatchAsync(start: await loadCursor(), cancellationToken: cancellationToken)
-        )
-        {
-            await using var transaction = await database.BeginTransactionAsync(cancellationToken);
-            await processMessage(message, transaction);
-            await saveCursor(message.NextCursor, transaction); // A cursor holds the next offset and the topic ID.
-            await transaction.CommitAsync(cancellationToken); // Commits the changes and the cursor together.
-        }
-        #endregion
-    }
-
     #region A message of the state
     public sealed record Entry(long Amount = 0, long Total = 0, long Next = 0);
     #endregion
@@ -166,14 +117,14 @@ internal static class ReadmeSamples
     {
         #region Registers
         var invoices = client.GetSequence("invoices");
-        await invoices.ClosePeriodAsync("2025");
+        await invoices.ClosePeriodsAsync(throughPeriod: "2025");
 
         await foreach (var page in invoices.ListEntryPagesAsync())
         {
             await saveDurably(page.Entries);
         }
 
-        await invoices.TrimAsync(throughPeriod: "2025"); // Deletes 2025 and all earlier years.
+        await invoices.TrimAsync(throughPeriod: "2025");
         #endregion
     }
 }
