@@ -31,6 +31,9 @@ internal sealed partial class Batch
 
     public bool HasSession => Kind is WriteKind.Streamed or WriteKind.SessionCall;
 
+    /// <summary>What a <see cref="WriteKind.SessionCall"/> changes.</summary>
+    public CallScope Scope => field ??= new(Request);
+
     /// <summary>What to do after an unknown outcome, with a leading space. It is empty if there is no advice.</summary>
     public string RetryAdvice =>
         (Request is NextGroupRequest group ? group.Requests[0] : Request) switch

@@ -211,7 +211,7 @@ internal sealed partial class WriteMachine<TConnection>
     /// <remarks>
     /// A rejection that a session would not store, such as one for low disk space, can pass. A later attempt then finds
     /// the earlier result, which may be a number that would otherwise be lost. A streamed batch tries this until it
-    /// would hold up the window. A unary call in the session gives up at once, because it holds up all others.
+    /// would hold up the window. A unary call in the session gives up at once, because it can hold up the others.
     /// </remarks>
     private static bool MayResolveDoubt(Batch batch, OrdoErrorCode? rejection) =>
         batch is { Outcome.IsInDoubt: true, Kind: WriteKind.Streamed or WriteKind.Idempotent }

@@ -23,13 +23,16 @@ internal sealed partial class WriteMachine<TConnection>
     /// <summary>Whether the stream sends nothing more, and is closed once it has all its replies.</summary>
     private bool _mustReplaceStream;
 
+    /// <summary>Calls with and without a session take turns, so that a burst of one kind delays no other.</summary>
+    private bool _wasLastCallInSession;
+
     /// <summary>Whether the driver must open a stream, unless it has one.</summary>
-    public bool NeedsStream => SessionId != 0 && (_backlog.Count > 0 || _window.Count > (_sessionCall is null ? 0 : 1));
+    public bool NeedsStream => SessionId != 0 && (_backlog.Count > 0 || _window.Count > _sessionCalls.Count);
 
     public bool HasFrameToSend =>
         (HasNumberToSend || CanSendFromBacklog) && _streamConnection is not null && !_mustReplaceStream;
 
-    public bool HasCallToSend => !IsClosed && (_dueCalls.Count > 0 || IsSessionCallDue);
+    public bool HasCallToSend => !IsClosed && (_dueCalls.Count > 0 || DueSessionCall is not null);
 
     public bool HasSessionAttemptsInFlight => _window.ListBatches().Any(batch => batch.Outcome.IsAwaitingReply);
 
@@ -43,9 +46,7 @@ internal sealed partial class WriteMachine<TConnection>
     private bool CanSendFromBacklog =>
         _backlog.Count > 0 && _window.HasCapacity && _window.NextRequestNumber < EndOfSendableNumbers;
 
-    private bool IsSessionCallDue =>
-        _sessionCall is { Outcome.IsAwaitingReply: false, RetryAt: null } call
-        && call.RequestNumber < EndOfSendableNumbers;
+    private Batch? DueSessionCall => _sessionCalls.FindDue(EndOfSendableNumbers);
 
     /// <summary>Starts a new stream, which sends every pending batch again with its original number.</summary>
     public void OnStreamOpened(TConnection connection)
@@ -91,7 +92,9 @@ internal sealed partial class WriteMachine<TConnection>
             return null;
         }
 
-        var batch = IsSessionCallDue ? _sessionCall! : _dueCalls.First!.Value;
+        var sessionless = _dueCalls.First?.Value;
+        var batch = (_wasLastCallInSession ? sessionless : null) ?? DueSessionCall ?? sessionless!;
+        _wasLastCallInSession = batch.HasSession;
         SessionRequest? session = null;
         if (batch.HasSession)
         {

@@ -32,20 +32,16 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
     /// <summary>The streamed batches that have not been sent and have no number yet, oldest first.</summary>
     private readonly LinkedList<Batch> _backlog = [];
 
-    /// <summary>The unary calls in the session that wait to become the <see cref="_sessionCall"/>.</summary>
+    /// <summary>The unary calls in the session that wait to enter the window, oldest first.</summary>
     private readonly LinkedList<Batch> _queuedSessionCalls = [];
+
+    private readonly SessionCalls _sessionCalls = new();
 
     /// <summary>The sessionless calls that can be sent now.</summary>
     private readonly LinkedList<Batch> _dueCalls = [];
 
     /// <summary>The sessionless calls that wait for their <see cref="Batch.RetryAt"/>.</summary>
     private readonly LinkedList<Batch> _delayedCalls = [];
-
-    /// <summary>
-    /// The only unary call in the window. Concurrent calls could overtake each other, so that a sequence would be
-    /// updated before it has been created.
-    /// </summary>
-    private Batch? _sessionCall;
 
     private WriteEffects<TConnection> _effects = new();
     private TimeSpan _now;
@@ -146,11 +142,15 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
 
         UnpinWindow();
 
-        // An administrative write does not wait behind a long backlog of requests for IDs.
-        if (_sessionCall is null && _window.HasCapacity && _queuedSessionCalls.First?.Value is { } call)
+        // An administrative write does not wait behind a long backlog of requests for IDs. A call that must wait
+        // also holds up the later ones, because they may have to follow it.
+        while (
+            _window.HasCapacity
+            && _queuedSessionCalls.First?.Value is { } call
+            && _sessionCalls.TryAdd(call, _throttle.Limit)
+        )
         {
             Unlink(call);
-            _sessionCall = call;
             _window.Add(call);
         }
 
@@ -295,9 +295,9 @@ internal sealed partial class WriteMachine<TConnection>(WriteSettings settings)
         batch.Close();
         PendingCount--;
         batch.IsPending = false;
-        if (batch == _sessionCall)
+        if (batch.Kind == WriteKind.SessionCall)
         {
-            _sessionCall = null;
+            _sessionCalls.Remove(batch);
         }
     }
 

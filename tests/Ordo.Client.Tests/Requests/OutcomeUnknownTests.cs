@@ -140,10 +140,7 @@ public sealed class OutcomeUnknownTests
             Interlocked.Add(ref creates, method == "CreateSequence" ? 1 : 0);
         harness.FakeMembers[0].BeforeUnaryCallHook = method =>
             method == "CreateSequence" ? new TaskCompletionSource().Task : Task.CompletedTask;
-        var calls = Enumerable
-            .Range(0, 12)
-            .Select(i => harness.Client.GetSequence($"orders-{i}").CreateAsync())
-            .ToList();
+        var calls = Enumerable.Range(0, 12).Select(_ => harness.Client.GetSequence("orders").CreateAsync()).ToList();
         await Wait.UntilTrueAsync(() => Volatile.Read(ref creates) == 1);
         harness.Clock.Advance(ClientHarness.LongTimeout);
 

@@ -291,7 +291,7 @@ public sealed class WriteMachineTests : WriteMachineFixture
     }
 
     [Fact]
-    public void Calls_in_the_session_are_sent_one_at_a_time_and_do_not_delay_the_stream()
+    public void Calls_for_one_name_are_sent_one_at_a_time_and_do_not_delay_the_stream()
     {
         Run(new NextRequest(), "ok");
         var (first, second) = (Submit(new CreateSequenceRequest()), Submit(new DeleteSequenceRequest()));

@@ -64,6 +64,30 @@ public sealed class TreeContractTests(ClientContractFixture clients) : IClassFix
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Concurrent_writes_to_related_nodes_keep_their_order(Transport transport)
+    {
+        var (client, root, _) = await CreateRootAsync(transport);
+        var parents = Enumerable.Range(0, 20).Select(i => client.GetNode($"{root}/{i}")).ToList();
+        var children = Enumerable.Range(0, 20).Select(i => client.GetNode($"{root}/{i}/child")).ToList();
+
+        // Each write is rejected if it overtakes the one before it in its subtree.
+        List<Task> writes =
+        [
+            .. parents.Select(node => node.CreateAsync(Utf8("a"), cancellationToken: Cancellation)),
+            .. children.Select(node => node.CreateAsync(Utf8("b"), cancellationToken: Cancellation)),
+            .. children.SelectMany(node =>
+                Enumerable.Range(0, 2).Select(version => node.UpdateAsync(Utf8("c"), version, Cancellation))
+            ),
+            .. children.Select(node => node.DeleteAsync(expectedVersion: 2, Cancellation)),
+            .. parents.Select(node => node.DeleteAsync(expectedVersion: 0, Cancellation)),
+        ];
+        await Task.WhenAll(writes);
+
+        Assert.Empty((await client.GetNode(root).ListChildrenAsync(Cancellation)).Children);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Transaction_takes_effect_completely_or_not_at_all(Transport transport)
     {
         var (client, root, _) = await CreateRootAsync(transport);

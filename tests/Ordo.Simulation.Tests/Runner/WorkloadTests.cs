@@ -93,7 +93,7 @@ public sealed class WorkloadTests
             counters
                 is { RequestsThrottled: > 0, ExecutedRequestsRetriedAfterEviction: > 0 }
                     and { MergedKeyedRequests: > 0, MergedDocumentRequests: > 0, SilentMembersLeft: > 0 }
-                    and { MergedInvalidRequests: > 0, WritesCanceledInFlight: > 0 };
+                    and { MergedInvalidRequests: > 0, WritesCanceledInFlight: > 0, OverlappingSessionCalls: > 0 };
     }
 
     [Fact]

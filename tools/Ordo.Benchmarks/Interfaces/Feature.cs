@@ -62,6 +62,8 @@ internal sealed record Feature(string Name, SizeUnit Unit, int UsualSize, Func<l
         new("tree-reads", SizeUnit.Bytes, PayloadBytes, AreAll),
         // The new version of the node.
         new("tree-writes", SizeUnit.Bytes, PayloadBytes, AreConsecutive),
+        // The new version of the caller's own node.
+        new("tree-own-writes", SizeUnit.Bytes, PayloadBytes, AreConsecutiveForEachCaller),
     ];
 
     /// <summary>The callers and sizes. The heaviest load comes first, because it also serves as the warm-up.</summary>
@@ -82,6 +84,10 @@ internal sealed record Feature(string Name, SizeUnit Unit, int UsualSize, Func<l
 
     private static bool AreConsecutive(long[] results, int size) =>
         results.Order().Index().All(result => result.Item == result.Index + 1);
+
+    /// <remarks>The results of one caller are adjacent, and in the order of its calls.</remarks>
+    private static bool AreConsecutiveForEachCaller(long[] results, int size) =>
+        results.Zip(results.Prepend(0), (result, previous) => result == 1 || result == previous + 1).All(isOk => isOk);
 }
 
 /// <summary>A feature with a number of callers, and with a multiple of its usual size.</summary>

@@ -57,6 +57,11 @@ internal class TreeFixtures(Inputs inputs, Func<string, byte[], Task> createNode
         {
             await createNode($"/{name}", Encoding.ASCII.GetBytes(inputs.GetText(0, load.Size)));
         }
+        else if (load.Feature.Name == "tree-own-writes")
+        {
+            await createNode($"/{name}", []);
+            await ForEachAsync(load.Callers, caller => createNode($"/{name}/{caller}", []));
+        }
 
         return name;
     }

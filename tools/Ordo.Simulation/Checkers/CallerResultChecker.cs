@@ -30,11 +30,7 @@ internal sealed class CallerResultChecker
     /// <summary>Checks a successful write, and returns the position at which it was executed.</summary>
     public ulong CheckResult(SimulatedWrite write)
     {
-        // A session's replay only repeats the result of an earlier attempt.
-        var (execution, index) = FindExecutions(write)
-            .FirstOrDefault(own =>
-                own.Execution.Result is { Status: CommandStatus.Ok, Replay: not ReplaySource.Session }
-            );
+        var (execution, index) = FindSuccess(write);
         if (execution is null)
         {
             throw CreateViolation(write, "succeeded, but has not taken effect");
@@ -43,6 +39,11 @@ internal sealed class CallerResultChecker
         if (!IsOwnRequest(write, execution.Envelope.Command, index))
         {
             throw CreateViolation(write, $"was executed as {execution.Envelope.Command}");
+        }
+
+        if (write.Predecessors.FirstOrDefault(earlier => IsOvertaken(earlier, execution.Position)) is { } overtaken)
+        {
+            throw CreateViolation(write, $"has overtaken {overtaken.Request}");
         }
 
         var expected = GetExpectedFields(write, execution.Result, index);
@@ -214,6 +215,17 @@ internal sealed class CallerResultChecker
             nameof(CallerResultChecker),
             $"the write {write.Request} with {string.Join(", ", write.Attempts)} {description}"
         );
+
+    /// <remarks>A write that has ended with an unknown outcome may take effect after later ones.</remarks>
+    private bool IsOvertaken(SimulatedWrite earlier, ulong position) =>
+        earlier.Batch is not null || (earlier.Failure is null && FindSuccess(earlier).Execution?.Position > position);
+
+    /// <remarks>A session's replay only repeats the result of an earlier attempt.</remarks>
+    private (CommandExecution? Execution, int Index) FindSuccess(SimulatedWrite write) =>
+        FindExecutions(write)
+            .FirstOrDefault(own =>
+                own.Execution.Result is { Status: CommandStatus.Ok, Replay: not ReplaySource.Session }
+            );
 
     /// <summary>Returns the write's part of each applied attempt, and its index within that part's result.</summary>
     private IEnumerable<(CommandExecution Execution, int Index)> FindExecutions(SimulatedWrite write)

@@ -116,16 +116,16 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
                     CreateWrite(
                         new CreateSequenceRequest
                         {
-                            Name = scratch,
+                            Name = PickScratchName(),
                             Start = Random.NextInRange(1, 1000),
                             Step = Random.NextInRange(1, 3),
                         }
                     );
             case 1:
-                return () => CreateWrite(new NextRequest { Name = scratch, MustExist = true });
+                return () => CreateWrite(new NextRequest { Name = PickScratchName(), MustExist = true });
             case 2:
                 _scratchSequenceIndex += Random.Next(2);
-                return () => CreateWrite(new DeleteSequenceRequest { Name = scratch, Purge = true });
+                return () => CreateWrite(new DeleteSequenceRequest { Name = PickScratchName(), Purge = true });
             case 3:
                 return () => CreateWrite(new NextRequest { Name = name, Count = (uint)PickIdCount() });
             case 4:
@@ -135,6 +135,9 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             default:
                 return () => CreateKeyedWrite(PickKeyedRequest(name));
         }
+
+        // The calls of one burst overlap if their names differ, and must otherwise keep their order.
+        string PickScratchName() => $"{scratch}-{Random.Next(3)}";
     }
 
     /// <summary>Sometimes repeats a request, so that a group mixes new keys and used ones.</summary>

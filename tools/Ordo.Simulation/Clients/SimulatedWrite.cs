@@ -29,6 +29,9 @@ internal sealed class SimulatedWrite(
 
     public IReadOnlyList<CallerAttempt> Attempts => _attempts;
 
+    /// <summary>The unary calls for the same name that had not ended when this unary call began.</summary>
+    public IReadOnlyList<SimulatedWrite> Predecessors { get; set; } = [];
+
     /// <summary>What the caller has received, or null.</summary>
     public object? Result { get; private set; }
 

@@ -45,6 +45,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
     /// <summary>Starts a write. The writes of one moment are sent together, so that they can be merged.</summary>
     public void Submit(SimulatedWrite write)
     {
+        write.Predecessors = _writes.FindAll(earlier => AreCallsForOneName(earlier.Request, write.Request));
         _writes.Add(write);
         if (_batcher.Add(write, Now) is { } batch)
         {
@@ -79,6 +80,16 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
 
     /// <summary>Stops an idle client without acknowledging its responses or deleting its session.</summary>
     public void Kill() => _machine.Close();
+
+    private static bool AreCallsForOneName(IMessage first, IMessage second)
+    {
+        return GetName(first) is { } name && name == GetName(second);
+
+        static object? GetName(IMessage request) =>
+            request is NextRequest or PublishRequest
+                ? null
+                : request.Descriptor.FindFieldByName("name").Accessor.GetValue(request);
+    }
 
     /// <summary>Carries out the machine's effects, and sends what it has ready.</summary>
     private void Run()
@@ -188,6 +199,7 @@ internal sealed class SimulatedWriteDriver(SimulationWorld world, SeededRandom r
         if (call.Session is { } session)
         {
             RecordAttempt(session.SessionId, session.RequestNumber, session.Nonce);
+            world.Counters.OverlappingSessionCalls += _calls.Count(other => other.Session is not null) > 1 ? 1 : 0;
         }
 
         call.Connection.Call(call.Batch.Request, call.Session?.ToRequestId(), (reply, answer) =>

@@ -56,6 +56,7 @@ internal sealed class SimulationCounters
     public long MergedDocumentRequests;
     public long MergedInvalidRequests;
     public long WritesCanceledInFlight;
+    public long OverlappingSessionCalls;
     public long SilentMembersLeft;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;

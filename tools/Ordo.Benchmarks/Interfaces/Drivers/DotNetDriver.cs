@@ -18,6 +18,8 @@ internal sealed class DotNetDriver(BenchCluster cluster, IOrdoClient client) : T
             "locks" => LockAsync,
             "tree-reads" => async call => (await client.GetNode(call.Path).GetAsync())!.Data.Length,
             "tree-writes" => async call => (await client.GetNode(call.Path).UpdateAsync(call.Data)).Metadata!.Version,
+            "tree-own-writes" => async call =>
+                (await client.GetNode(call.OwnPath).UpdateAsync(call.Data)).Metadata!.Version,
             "tree-children" => async call => (await client.GetNode(call.Path).ListChildrenAsync()).Children.Count,
             "tree-descendants" => async call => (await client.GetNode(call.Path).GetSubtreeAsync()).Count - 1,
             "listings" => async call => await client.ListSequencesAsync(call.Name).CountAsync(),

@@ -17,6 +17,8 @@ internal readonly record struct Request(string Name, int Size, int Caller, long 
 {
     public string Path => $"/{Name}";
 
+    public string OwnPath => $"/{Name}/{Caller}";
+
     public string LockName => $"{Name}-{Caller}";
 
     public string Consumer => $"consumer-{Index}";

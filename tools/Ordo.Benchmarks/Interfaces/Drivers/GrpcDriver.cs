@@ -54,6 +54,8 @@ internal sealed class GrpcDriver : TaskDriver
             "tree-reads" => async call => (await _nodes.GetNodeAsync(new() { Path = call.Path })).Data.Length,
             "tree-writes" => async call =>
                 (await _nodes.UpdateNodeAsync(new() { Path = call.Path, Data = GetData(call) })).Metadata.Version,
+            "tree-own-writes" => async call =>
+                (await _nodes.UpdateNodeAsync(new() { Path = call.OwnPath, Data = GetData(call) })).Metadata.Version,
             "tree-children" => call =>
                 CountPagedAsync(async after =>
                 {

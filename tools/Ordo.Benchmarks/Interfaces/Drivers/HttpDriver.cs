@@ -25,6 +25,8 @@ internal class HttpDriver(BenchCluster cluster) : TaskDriver(cluster.Inputs)
             "tree-reads" => async call => (await GetAsync($"nodes{call.Path}")).GetProperty("data").GetString()!.Length,
             "tree-writes" => async call =>
                 GetVersion(await SendAsync(HttpMethod.Patch, $"nodes{call.Path}", new { data = call.Input })),
+            "tree-own-writes" => async call =>
+                GetVersion(await SendAsync(HttpMethod.Patch, $"nodes{call.OwnPath}", new { data = call.Input })),
             "tree-children" => call => CountAllAsync($"tree/children{call.Path}?limit=1000", "children"),
             "tree-descendants" => async call => await CountAsync($"tree/subtree{call.Path}", "nodes") - 1,
             "listings" => call => CountAllAsync($"sequences?prefix={call.Name}", "sequences"),

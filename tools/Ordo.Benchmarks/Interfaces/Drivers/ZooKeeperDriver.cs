@@ -11,6 +11,8 @@ internal sealed class ZooKeeperDriver(Inputs inputs, ZkConnection session) : Tas
             "locks" => LockAsync,
             "tree-reads" => async call => (await SendAsync(ZkRequest.GetData(call.Path))).Data!.Length,
             "tree-writes" => async call => (await SendAsync(ZkRequest.SetData(call.Path, call.Data))).Stat.Version,
+            "tree-own-writes" => async call =>
+                (await SendAsync(ZkRequest.SetData(call.OwnPath, call.Data))).Stat.Version,
             "tree-children" => async call => (await SendAsync(ZkRequest.GetChildren(call.Path))).Names.Count,
             "tree-descendants" => call => CountDescendantsAsync(call.Path),
             _ => null,
