@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Processes;
 using Ordo.Client;
 using Ordo.CommandLine;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Processes;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;

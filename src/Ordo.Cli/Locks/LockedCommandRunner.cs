@@ -1,3 +1,4 @@
+using Ordo.Cli.Processes;
 using Ordo.Client;
 using Ordo.CommandLine;
 

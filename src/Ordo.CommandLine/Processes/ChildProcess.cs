@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Ordo.Primitives;
+using Ordo.Shared;
 
 namespace Ordo.CommandLine;
 
@@ -171,13 +172,17 @@ public sealed class ChildProcess : IDisposable
             return;
         }
 
-        _ = Libc.ExchangeSignalAction(Libc.SigChld, action: 0, out var current);
-        if (current.Handler == Libc.IgnoreSignalHandler)
+        _ = LibcSignals.ExchangeSignalAction(LibcSignals.SigChld, action: 0, out var current);
+        if (current.Handler == LibcSignals.IgnoreSignalHandler)
         {
-            Libc.SetSignalHandler(Libc.SigChld, Libc.DefaultSignalHandler);
+            LibcSignals.SetSignalHandler(LibcSignals.SigChld, LibcSignals.DefaultSignalHandler);
         }
 
-        _ = Libc.ChangeSignalMask(Libc.UnblockSignals, Libc.SignalSet.Of(Libc.SigChld), out _);
+        _ = LibcSignals.ChangeSignalMask(
+            LibcSignals.UnblockSignals,
+            LibcSignals.SignalSet.Of(LibcSignals.SigChld),
+            out _
+        );
     }
 
     private void OnOutputLine(string? line)

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Ordo.Shared;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>The Unix process functions that .NET does not offer, for 64-bit Linux and macOS.</summary>
 internal static partial class Libc
@@ -21,35 +22,18 @@ internal static partial class Libc
     public const int NotFoundError = 2; // ENOENT
     public const int InterruptedError = 4; // EINTR
 
-    public const nint DefaultSignalHandler = 0; // SIG_DFL
-    public const nint IgnoreSignalHandler = 1; // SIG_IGN
     public const int LinuxSentByKernel = 0x80; // SI_KERNEL
     public const int SetChildSubreaper = 36; // PR_SET_CHILD_SUBREAPER
     public const int SpawnWithDefaultSignals = 4; // POSIX_SPAWN_SETSIGDEF
     public const int SpawnWithSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
-
-    public static int SigChld => OperatingSystem.IsLinux() ? 17 : 20;
-
-    public static int BlockSignals => OperatingSystem.IsLinux() ? 0 : 1; // SIG_BLOCK
-
-    public static int UnblockSignals => OperatingSystem.IsLinux() ? 1 : 2; // SIG_UNBLOCK
 
     public static int SpawnInNewSession => OperatingSystem.IsLinux() ? 0x80 : 0x400; // POSIX_SPAWN_SETSID
 
     [LibraryImport("libc", EntryPoint = "kill")]
     public static partial int Kill(int processId, int signal);
 
-    [LibraryImport("libc", EntryPoint = "signal")]
-    public static partial nint SetSignalHandler(int signal, nint handler);
-
-    [LibraryImport("libc", EntryPoint = "sigaction")]
-    public static partial int ExchangeSignalAction(int signal, nint action, out SignalAction previous);
-
     [LibraryImport("libc", EntryPoint = "sigwaitinfo")]
-    public static partial int WaitForSignal(in SignalSet signals, out LinuxSignalInfo info);
-
-    [LibraryImport("libc", EntryPoint = "sigprocmask")]
-    public static partial int ChangeSignalMask(int operation, in SignalSet signals, out SignalSet previous);
+    public static partial int WaitForSignal(in LibcSignals.SignalSet signals, out LinuxSignalInfo info);
 
     [LibraryImport("libc", EntryPoint = "pthread_self")]
     public static partial nint GetCurrentThread();
@@ -84,10 +68,10 @@ internal static partial class Libc
     public static partial int SetSpawnFlags(ref Opaque attributes, short flags);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigdefault")]
-    public static partial int SetSpawnDefaultSignals(ref Opaque attributes, in SignalSet signals);
+    public static partial int SetSpawnDefaultSignals(ref Opaque attributes, in LibcSignals.SignalSet signals);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigmask")]
-    public static partial int SetSpawnSignalMask(ref Opaque attributes, in SignalSet signals);
+    public static partial int SetSpawnSignalMask(ref Opaque attributes, in LibcSignals.SignalSet signals);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_destroy")]
     public static partial int DestroySpawnAttributes(ref Opaque attributes);
@@ -107,19 +91,6 @@ internal static partial class Libc
     {
         private long _element;
     }
-
-    /// <summary>A <c>sigset_t</c>, in which bit N - 1 stands for signal N.</summary>
-    [StructLayout(LayoutKind.Sequential, Size = 128)]
-    public readonly record struct SignalSet(ulong Bits)
-    {
-        public static SignalSet Of(int signal) => new(1UL << (signal - 1));
-
-        public SignalSet With(int signal) => new(Bits | Of(signal).Bits);
-    }
-
-    /// <summary>A <c>struct sigaction</c>, of which only the first field is needed.</summary>
-    [StructLayout(LayoutKind.Sequential, Size = 256)]
-    public readonly record struct SignalAction(nint Handler);
 
     /// <summary>A <c>siginfo_t</c>, of which only the first fields are needed.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 128)]

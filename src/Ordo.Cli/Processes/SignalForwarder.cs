@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using Ordo.CommandLine;
+using Ordo.Shared;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>Intercepts the usual signals that would terminate this process, and passes them on to a child.</summary>
 /// <remarks>Under <c>nohup</c>, SIGHUP stays ignored in both processes.</remarks>
-public sealed class SignalForwarder
+internal sealed class SignalForwarder
 {
     private const int InterruptedExitCode = ChildExit.SignalExitCodeBase + Libc.SigInt;
 
@@ -105,10 +107,10 @@ public sealed class SignalForwarder
     {
         // SIGURG ends the wait. It is blocked, so that it stays pending if it arrives before the wait begins.
         var thread = Libc.GetCurrentThread();
-        _ = Libc.ChangeSignalMask(Libc.BlockSignals, Libc.SignalSet.Of(Libc.LinuxSigUrg), out _);
+        _ = LibcSignals.ChangeSignalMask(LibcSignals.BlockSignals, LibcSignals.SignalSet.Of(Libc.LinuxSigUrg), out _);
         _ = completion.ContinueWith(_ => Libc.SignalLinuxThread(thread, Libc.LinuxSigUrg), TaskScheduler.Default);
 
-        var awaited = Libc.SignalSet.Of(Libc.SigInt).With(Libc.SigQuit).With(Libc.LinuxSigUrg);
+        var awaited = LibcSignals.SignalSet.Of(Libc.SigInt).With(Libc.SigQuit).With(Libc.LinuxSigUrg);
         while (!completion.IsCompleted)
         {
             if (Libc.WaitForSignal(awaited, out var info) is Libc.SigInt or Libc.SigQuit)

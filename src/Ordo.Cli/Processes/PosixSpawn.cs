@@ -1,7 +1,8 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using Ordo.Shared;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>Starts a Unix program, which is searched on the PATH.</summary>
 /// <remarks>
@@ -31,7 +32,7 @@ internal static class PosixSpawn
             ThrowOnError(Libc.SetSpawnSignalMask(ref attributes, signals: default));
 
             // .NET ignores SIGPIPE. A child would inherit that setting, which breaks pipelines such as `yes | head`.
-            ThrowOnError(Libc.SetSpawnDefaultSignals(ref attributes, Libc.SignalSet.Of(Libc.SigPipe)));
+            ThrowOnError(Libc.SetSpawnDefaultSignals(ref attributes, LibcSignals.SignalSet.Of(Libc.SigPipe)));
             if (input is not null)
             {
                 ThrowOnError(Libc.AddDuplicateAction(ref fileActions, input, target: 0));

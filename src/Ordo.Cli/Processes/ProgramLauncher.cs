@@ -1,11 +1,12 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Ordo.CommandLine;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>Starts a user's program with the environment of this process.</summary>
-public static class ProgramLauncher
+internal static class ProgramLauncher
 {
     // POSIX shells use the same exit codes.
     private const int NotExecutableExitCode = 126;
@@ -58,7 +59,7 @@ public static class ProgramLauncher
     }
 
     /// <inheritdoc cref="ProcessTree.Start"/>
-    internal static RunningProgram Start(
+    public static RunningProgram Start(
         IReadOnlyList<string> commandLine,
         IEnumerable<KeyValuePair<string, string>> variables
     )

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using Ordo.CommandLine;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>A user's program, which is the root of the tree, and all processes that it starts.</summary>
 /// <remarks>
@@ -15,7 +16,7 @@ namespace Ordo.CommandLine;
 /// read from the terminal.
 /// </para>
 /// </remarks>
-public sealed class ProcessTree : IDisposable
+internal sealed class ProcessTree : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 

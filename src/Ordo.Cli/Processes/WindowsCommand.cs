@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics;
+using Ordo.CommandLine;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>Finds a program with PATH and PATHEXT, as PowerShell does.</summary>
 /// <remarks>Windows itself would only try .exe, and would prefer a file in the working directory.</remarks>

@@ -1,17 +1,19 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Ordo.CommandLine;
+using Ordo.Shared;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>How a user's program ended.</summary>
 /// <param name="Code">The exit code, or 128 + N if signal N terminated the program.</param>
 /// <param name="WasSignaled">Whether a signal terminated the program.</param>
-public sealed record ProgramExit(int Code, bool WasSignaled);
+internal sealed record ProgramExit(int Code, bool WasSignaled);
 
 /// <summary>The program that this process wraps. On Unix, a watchdog kills it if this process dies.</summary>
 /// <remarks>On Unix, this class collects the exits of all children, so this process must start no others.</remarks>
-public sealed class RunningProgram : IDisposable
+internal sealed class RunningProgram : IDisposable
 {
     private const int AnyChild = -1;
 
@@ -22,16 +24,16 @@ public sealed class RunningProgram : IDisposable
 
     public Task<ProgramExit> ExitTask { get; }
 
-    internal int Id { get; }
+    public int Id { get; }
 
-    internal int? WatchdogId => _watchdog?.ProcessId;
+    public int? WatchdogId => _watchdog?.ProcessId;
 
-    internal bool SharesProcessGroup => Libc.GetProcessGroup(Id) == Libc.GetProcessGroup(Environment.ProcessId);
+    public bool SharesProcessGroup => Libc.GetProcessGroup(Id) == Libc.GetProcessGroup(Environment.ProcessId);
 
     /// <summary>Ends the watchdog. Processes that are still running are left alone.</summary>
     public void Dispose() => _watchdog?.Dispose();
 
-    internal static RunningProgram StartOnWindows(
+    public static RunningProgram StartOnWindows(
         IReadOnlyList<string> commandLine,
         Dictionary<string, string> environment
     )
@@ -47,18 +49,15 @@ public sealed class RunningProgram : IDisposable
     }
 
     /// <summary>Starts a program under a watchdog.</summary>
-    internal static RunningProgram StartOnUnix(
-        IReadOnlyList<string> commandLine,
-        Dictionary<string, string> environment
-    )
+    public static RunningProgram StartOnUnix(IReadOnlyList<string> commandLine, Dictionary<string, string> environment)
     {
         // Remove the handler of .NET, so that the runtime cannot collect the program's exit status first.
-        Libc.SetSignalHandler(Libc.SigChld, Libc.DefaultSignalHandler);
+        LibcSignals.SetSignalHandler(LibcSignals.SigChld, LibcSignals.DefaultSignalHandler);
         if (OperatingSystem.IsLinux())
         {
             // Ctrl-Z would suspend this process, but not descendants in other process groups, which would then run
             // unsupervised. The program inherits this setting.
-            Libc.SetSignalHandler(Libc.LinuxSigTstp, Libc.IgnoreSignalHandler);
+            LibcSignals.SetSignalHandler(Libc.LinuxSigTstp, LibcSignals.IgnoreSignalHandler);
         }
 
         var watchdog = ProcessWatchdog.TryStart();
@@ -82,7 +81,7 @@ public sealed class RunningProgram : IDisposable
     }
 
     /// <summary>Does nothing on Windows, where the console itself delivers Ctrl-C to every process.</summary>
-    internal void SendSignal(int signal)
+    public void SendSignal(int signal)
     {
         if (!OperatingSystem.IsWindows() && !ExitTask.IsCompleted)
         {

@@ -1,7 +1,8 @@
 using System.IO.Pipes;
 using System.Text;
+using Ordo.CommandLine;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Cli.Processes;
 
 /// <summary>A shell process that kills a child and its descendants if this process dies, even by SIGKILL.</summary>
 /// <remarks>Like <see cref="ParentWatcher"/>, it waits until the operating system closes its standard input.</remarks>
