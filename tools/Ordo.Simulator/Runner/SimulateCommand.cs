@@ -1,3 +1,5 @@
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
 using Ordo.Simulation;
 using Ordo.TestKit;
 
@@ -12,14 +14,16 @@ internal static class SimulateCommand
     /// <summary>Runs the command. Returns 0 on success, 1 if a check failed, and 2 for invalid arguments.</summary>
     public static int Run(string[] args)
     {
-        if (SimulateOptions.TryParse(args, out var error) is not { } options)
+        var command = SimulateOptions.CreateCommand(options =>
         {
-            Console.Error.WriteLine(error);
-            return 2;
-        }
+            Console.WriteLine($"seeds from {options.FirstSeed}");
+            return Run(options, Console.Out);
+        });
+        command.Options.Add(new HelpOption());
 
-        Console.WriteLine($"seeds from {options.FirstSeed}");
-        return Run(options, Console.Out);
+        var parsed = command.Parse(args);
+        var exitCode = parsed.Invoke();
+        return parsed.Action is ParseErrorAction ? 2 : exitCode;
     }
 
     /// <summary>Runs the seeds that the options select, and prints the failures and totals.</summary>

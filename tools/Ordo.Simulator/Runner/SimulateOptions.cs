@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Security.Cryptography;
 using Ordo.Simulation;
 
@@ -7,6 +8,7 @@ namespace Ordo.Simulator;
 internal sealed record SimulateOptions
 {
     private const int DefaultSeedCount = 200;
+    private const int MaxHours = 1_000_000;
 
     public int MaxSeeds { get; init; } = int.MaxValue;
 
@@ -27,47 +29,62 @@ internal sealed record SimulateOptions
     /// </summary>
     public bool StopsAtFirstFailure { get; init; }
 
-    /// <summary>Parses the arguments. Returns null and a one-line error if they are invalid.</summary>
-    public static SimulateOptions? TryParse(ReadOnlySpan<string> args, out string error)
+    /// <summary>Creates the command, which passes its parsed options to <paramref name="run"/>.</summary>
+    public static Command CreateCommand(Func<SimulateOptions, int> run)
     {
-        int? seeds = null;
-        ulong? firstSeed = null;
-        var options = new SimulateOptions();
-        error = "";
-        for (var i = 0; i < args.Length; i++)
+        var seeds = new Option<int?>("--seeds")
         {
-            var value = i + 1 < args.Length ? args[i + 1] : "";
-            switch (args[i])
-            {
-                case "--seeds" when int.TryParse(value, out var number) && number > 0:
-                    (seeds, i) = (number, i + 1);
-                    break;
-                case "--seed" when ulong.TryParse(value, out var number):
-                    (firstSeed, i) = (number, i + 1);
-                    break;
-                case "--hours" when double.TryParse(value, out var hours) && hours is > 0 and < 1_000_000:
-                    (options, i) = (options with { MaxSimulatedTime = TimeSpan.FromHours(hours) }, i + 1);
-                    break;
-                case "--theme" when FaultTheme.AllThemeNames.Contains(value):
-                    (options, i) = (options with { FaultThemeName = value }, i + 1);
-                    break;
-                case "--trace":
-                    options = options with { WritesTrace = true };
-                    break;
-                case "--stop-at-failure":
-                    options = options with { StopsAtFirstFailure = true };
-                    break;
-                default:
-                    error =
-                        $"simulate: invalid argument '{args[i]} {value}'. "
-                        + "Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
-                        + $"or --theme with one of: {string.Join(", ", FaultTheme.AllThemeNames)}.";
-                    return null;
-            }
-        }
+            Description = $"How many seeds to run. The default is {DefaultSeedCount}, unless --hours sets the limit.",
+        };
+        var seed = new Option<ulong?>("--seed")
+        {
+            Description = "The first seed, which is random by default. Without a limit, it runs alone with a trace.",
+        };
+        var hours = new Option<double?>("--hours") { Description = "Stop after this many simulated hours." };
+        var theme = new Option<string>("--theme") { Description = "The kinds of faults that all runs favor." };
+        var trace = new Option<bool>("--trace") { Description = "Write a trace of every seed." };
+        var stop = new Option<bool>("--stop-at-failure") { Description = "Stop after the first violated invariant." };
+        theme.AcceptOnlyFromAmong([.. FaultTheme.AllThemeNames]);
+        RequireValue(seeds, count => count > 0, "at least 1");
+        RequireValue(hours, count => count is > 0 and < MaxHours, $"greater than 0 and less than {MaxHours}");
 
-        return options.WithDefaults(seeds, firstSeed);
+        var command = new Command("simulate", "Runs clusters through random faults.")
+        {
+            seeds,
+            seed,
+            hours,
+            theme,
+            trace,
+            stop,
+        };
+        command.SetAction(parsed =>
+        {
+            var options = new SimulateOptions
+            {
+                MaxSimulatedTime = parsed.GetValue(hours) is { } limit ? TimeSpan.FromHours(limit) : TimeSpan.MaxValue,
+                FaultThemeName = parsed.GetValue(theme),
+                WritesTrace = parsed.GetValue(trace),
+                StopsAtFirstFailure = parsed.GetValue(stop),
+            };
+            return run(options.WithDefaults(parsed.GetValue(seeds), parsed.GetValue(seed)));
+        });
+        return command;
     }
+
+    private static void RequireValue<T>(Option<T?> option, Func<T, bool> isValid, string requirement)
+        where T : struct, IParsable<T> =>
+        option.Validators.Add(result =>
+        {
+            // The parser itself reports a value that is missing or is not a number.
+            if (
+                result.Tokens is [var token]
+                && T.TryParse(token.Value, provider: null, out var value)
+                && !isValid(value)
+            )
+            {
+                result.AddError($"{option.Name} must be {requirement}, but it is {token.Value}.");
+            }
+        });
 
     /// <summary>
     /// Applies the defaults. If the user gives a seed but no limit, only that seed runs, with tracing. If the user
