@@ -2,9 +2,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>How a command ended. Every status except <see cref="Ok"/> is a rejection.</summary>
 /// <remarks>
-/// All modules share this enum, so that the server can translate statuses into errors with one exhaustive switch. The
-/// numeric values are stored in snapshots and must never be reused. If a status has a payload, the summary of that
-/// status names the payload type.
+/// All modules share this enum. Each feature of the server translates its own statuses into errors, and
+/// <c>CommandErrorsTests</c> fails for a status that none translates. The numeric values are stored in snapshots and
+/// must never be reused. If a status has a payload, the summary of that status names the payload type.
 /// </remarks>
 public enum CommandStatus
 {
