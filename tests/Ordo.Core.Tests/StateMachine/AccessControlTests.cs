@@ -98,13 +98,18 @@ public sealed class AccessControlTests
     [Fact]
     public void Repeating_a_token_change_keeps_the_new_token_valid()
     {
-        CreateUser("boss", AdminRules);
-        var update = new UpdateUserCommand("boss", new byte[32]);
-        _driver.Apply(update);
-        var principal = GetUser("boss").TokenPrincipal;
+        _driver.Apply(new CreateUserCommand("boss", CreateHash(1), AdminRules));
+        var oldToken = GetUser("boss").TokenPrincipal;
+        var update = new UpdateUserCommand("boss", CreateHash(2));
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(oldToken, update).Status);
+        var newToken = GetUser("boss").TokenPrincipal;
 
-        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(principal, update).Status);
-        Assert.Equal(principal, GetUser("boss").TokenPrincipal);
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(newToken, update).Status);
+
+        var laterCommand = new UpdateUserCommand("boss", QuotaPercent: 20);
+        Assert.Equal(CreateHash(2), GetUser("boss").TokenHash.ToArray());
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(newToken, laterCommand).Status);
+        Assert.Equal(CommandStatus.Unauthenticated, _driver.ApplyAs(oldToken, laterCommand).Status);
     }
 
     [Fact]

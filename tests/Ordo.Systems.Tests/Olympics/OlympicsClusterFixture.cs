@@ -62,10 +62,12 @@ public class OlympicsClusterFixture : IAsyncLifetime
 
     public IReadOnlyList<string> GetServerOutputLines(string name) => _serverProcesses[name].OutputLines;
 
-    public bool HasPrinted(string text) =>
+    public bool HasPrinted(string text) => CountPrinted(text) > 0;
+
+    public int CountPrinted(string text) =>
         _serverProcesses
             .Values.SelectMany(server => server.OutputLines)
-            .Any(line => line.Contains(text, StringComparison.Ordinal));
+            .Count(line => line.Contains(text, StringComparison.Ordinal));
 
     public Task SendReadsAsync(string frontEnd) =>
         Task.WhenAll(Enumerable.Range(0, 10).Select(_ => CallServerAsync(frontEnd, "getScore/Luge")));

@@ -9,6 +9,7 @@ namespace Ordo.Systems.Tests.Olympics;
 public sealed class ServerOptionTests
 {
     private const string LeaderLine = "I am the leader";
+    private const string DrawLine = "Winner of Raffle";
 
     [Fact]
     public async Task Without_leader_election_only_a_request_starts_an_election()
@@ -28,15 +29,21 @@ public sealed class ServerOptionTests
     {
         await using var olympics = CreateSystemWithout("--is_clock_sync");
         await olympics.InitializeAsync();
+        await Eventually.TrueAsync("a leader is elected", () => olympics.HasPrinted(LeaderLine));
+        var frontEndClock = await GetClockAsync(olympics.FrontEndAddresses[0]);
         await olympics.CallServerAsync(olympics.DatabaseAddress, "setClock/0/500");
 
-        await Eventually.TrueAsync("a leader is elected", () => olympics.HasPrinted(LeaderLine));
-        await olympics.ReadUntilRaffleIsWonAsync(olympics.FrontEndAddresses[0]);
-
-        Assert.Equal(
-            "500",
-            (string?)(await olympics.CallServerAsync(olympics.DatabaseAddress, "getClock/0"))?["clock"]
+        var earlierDrawCount = olympics.CountPrinted(DrawLine);
+        await Eventually.TrueAsync("ten periods have passed", () =>
+            olympics.CountPrinted(DrawLine) >= earlierDrawCount + 10
         );
+
+        // A synchronization would move only the clock of the server that does not lead, which can be either of them.
+        Assert.Equal("500", await GetClockAsync(olympics.DatabaseAddress));
+        Assert.Equal(frontEndClock, await GetClockAsync(olympics.FrontEndAddresses[0]));
+
+        async Task<string> GetClockAsync(string server) =>
+            Assert.IsType<string>((string?)(await olympics.CallServerAsync(server, "getClock/0"))?["clock"]);
     }
 
     [Fact]
@@ -48,7 +55,7 @@ public sealed class ServerOptionTests
         await ReadUntilRaffleHasEntryAsync(olympics, olympics.FrontEndAddresses[0]);
         await Eventually.TrueAsync("a leader is elected", () => olympics.HasPrinted(LeaderLine));
 
-        Assert.False(olympics.HasPrinted("Winner of Raffle"));
+        Assert.False(olympics.HasPrinted(DrawLine));
     }
 
     [Fact]

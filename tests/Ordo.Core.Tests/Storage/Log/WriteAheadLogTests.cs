@@ -57,6 +57,9 @@ public sealed class WriteAheadLogTests
             }
         }
 
+        var copied = WalTestHelpers.CreateDiskWithRecords(records: 100);
+        Assert.Equal(copied.ListFiles(), disk.ListFiles());
+        Assert.All(copied.ListFiles(), name => Assert.Equal(copied.ReadAllBytes(name), disk.ReadAllBytes(name)));
         WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk), 1, 100);
     }
 
