@@ -191,7 +191,7 @@ tests:
         exp_alerts: &backupOld
           - exp_labels: { job: ordo, severity: ticket }
             exp_annotations:
-              summary: "No backup of cluster ordo has been confirmed in the last 30 minutes."
+              summary: "No backup of cluster ordo has been confirmed in the last 45 minutes."
               action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."
 
   - name: A cluster raises the backup alert until its first backup

@@ -188,13 +188,13 @@ groups:
           action: "Find 'Failed to fetch the keys' in its log. A restart now would lock out the users of that issuer."
 
       # A restarted member has forgotten its last backup, so the rule also looks at earlier samples.
-      # Backups run every five minutes. The margin allows for a full copy and its upload.
+      # Backups run every five minutes. The alert fires after 30 + 15 minutes. That allows for a full copy and upload.
       - alert: OrdoBackupOld
         expr: time() - max by (job) (max_over_time(ordo_backup_confirmed_seconds[30m])) > 30 * 60
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "No backup of cluster {{ $labels.job }} has been confirmed in the last 30 minutes."
+          summary: "No backup of cluster {{ $labels.job }} has been confirmed in the last 45 minutes."
           action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."
 
       - alert: OrdoVersionMismatch

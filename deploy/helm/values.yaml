@@ -121,7 +121,7 @@ backup:
   enabled: false
   # A Secret whose key "token" belongs to a user with the backup permission. The default is NAME-backup.
   secretName: ""
-  # The alert OrdoBackupOld expects a backup at least every 30 minutes.
+  # The alert OrdoBackupOld fires after 45 minutes without a backup.
   schedule: "*/5 * * * *"
   # How many of the latest backups to keep, and for how many days to keep a daily one.
   keep: 12
