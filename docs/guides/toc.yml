@@ -58,8 +58,8 @@
       href: runbooks/three-machines.md
     - name: Back up a cluster
       href: runbooks/back-up.md
-    - name: Choose a recovery
-      href: runbooks/choose-a-recovery.md
+    - name: Recover a cluster
+      href: runbooks/recover.md
     - name: Restore a backup
       href: runbooks/restore.md
     - name: Go back to an earlier backup
@@ -68,15 +68,11 @@
       href: runbooks/standby.md
     - name: Upgrade a cluster
       href: runbooks/upgrade.md
-    - name: Add or remove a machine
-      href: runbooks/add-a-machine.md
-    - name: Replace a machine
-      href: runbooks/replace-a-machine.md
+    - name: Replace, add or remove a machine
+      href: runbooks/machines.md
     - name: Renew certificates
       href: runbooks/renew-certificates.md
     - name: Replace the admin token
       href: runbooks/admin-token.md
     - name: Recover from a full disk
       href: runbooks/disk-full.md
-    - name: Recover from permanent quorum loss
-      href: runbooks/everything-lost.md

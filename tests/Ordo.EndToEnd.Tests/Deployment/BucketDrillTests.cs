@@ -43,7 +43,7 @@ public sealed class BucketDrillTests : IAsyncLifetime
             Testbed,
             Runbook
                 .Read("restore")
-                .Where(step => step.IsHidden && step.Command.Contains("shop.db", StringComparison.Ordinal))
+                .Where(step => step.IsAddedByTest && step.Command.Contains("shop.db", StringComparison.Ordinal))
         );
         await DestroySiteAsync();
 

@@ -2,20 +2,19 @@ using System.Text.RegularExpressions;
 
 namespace Ordo.EndToEnd.Tests.Deployment;
 
-/// <summary>
-/// Reads a page of docs/guides/runbooks. HTML comments contain setup steps in the same syntax as the visible commands,
-/// such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
-/// </summary>
+/// <summary>Reads a page of docs/guides/runbooks, and adds the steps of <see cref="RunbookScenario"/>.</summary>
 internal static partial class Runbook
 {
     /// <summary>The machine of the prompt <c>you$</c>.</summary>
     public const int OperatorHost = 5;
 
     /// <summary>Returns one step for each execution of a command, without the section for etcd.</summary>
-    public static List<Step> Read(string name) => Parse(EtcdSectionRegex().Replace(ReadPage(name), ""));
+    public static List<Step> Read(string name) =>
+        RunbookScenario.AddTo(name, Parse(EtcdSectionRegex().Replace(ReadPage(name), "")));
 
     /// <summary>Returns the steps that a cluster on etcd needs before the page disables the old cluster.</summary>
-    public static List<Step> ReadEtcdSection(string name) => Parse(EtcdSectionRegex().Match(ReadPage(name)).Value);
+    public static List<Step> ReadEtcdSection(string name) =>
+        RunbookScenario.AddTo($"{name}#etcd", Parse(EtcdSectionRegex().Match(ReadPage(name)).Value));
 
     /// <summary>Returns the index of the first step, from <paramref name="start"/> on, that contains a text.</summary>
     public static int Find(List<Step> steps, string text, int start = 0)
@@ -48,18 +47,16 @@ internal static partial class Runbook
         }
     }
 
-    private static string ReadPage(string name) =>
-        File.ReadAllText(Repository.GetFullPath($"docs/guides/runbooks/{name}.md"));
-
-    private static List<Step> Parse(string text) =>
+    /// <summary>Returns the steps of all lines that begin with a prompt.</summary>
+    public static List<Step> Parse(string text) =>
         [
             .. from Match match in StepRegex().Matches(text)
             from host in ParsePrompt(match.Groups["prompt"].Value)
-            select new Step(host, match.Groups["command"].Value, match.Groups["output"].Value.TrimEnd('\n'))
-            {
-                IsHidden = match.Value.StartsWith('<'),
-            },
+            select new Step(host, match.Groups["command"].Value, match.Groups["output"].Value.TrimEnd('\n')),
         ];
+
+    private static string ReadPage(string name) =>
+        File.ReadAllText(Repository.GetFullPath($"docs/guides/runbooks/{name}.md"));
 
     /// <summary>Answers the question that an operator would answer at a terminal.</summary>
     private static string Confirm(string command) =>
@@ -76,7 +73,7 @@ internal static partial class Runbook
         };
 
     [GeneratedRegex(
-        @"^(<!-- )?(?<prompt>ordo\d\#|each\#|you\$) (?<command>.*?)( -->)?\n(?<output>((?!\w+[#$] |```|<!--|\n).*\n)*)",
+        @"^(?<prompt>ordo\d\#|each\#|you\$) (?<command>.*)\n(?<output>((?!\w+[#$] |```|\n).*\n)*)",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]
@@ -92,7 +89,7 @@ internal static partial class Runbook
     /// <param name="Output">The expected output, or empty for any.</param>
     internal sealed record Step(int Host, string Command, string Output = "")
     {
-        /// <summary>Whether the step is in a comment, and only prepares or checks the test.</summary>
-        public bool IsHidden { get; init; }
+        /// <summary>Whether the step is not on the page, and only prepares or checks the test.</summary>
+        public bool IsAddedByTest { get; init; }
     }
 }

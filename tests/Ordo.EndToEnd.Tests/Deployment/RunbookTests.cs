@@ -37,25 +37,26 @@ public sealed class RunbookTests
         await AssertRestartsAfterKillAsync(testbed, 2);
         await AssertFailsWithInvalidConfigAsync(testbed, 3);
 
-        string[] remainingRunbooks =
+        var machines = Runbook.Read("machines");
+        var addMachine = Runbook.Find(machines, "ordo4");
+        var backUp = Runbook.Read("back-up");
+        (string Name, List<Runbook.Step> Steps)[] remainingRunbooks =
         [
-            "replace-a-machine",
-            "disk-full",
-            "back-up",
-            "choose-a-recovery",
-            "restore",
-            "roll-back",
-            "upgrade",
-            "add-a-machine",
-            "admin-token",
-            "renew-certificates",
-            "everything-lost",
-            "standby",
-        ];
-        foreach (var runbook in remainingRunbooks)
-        {
+            ("machines", machines[..addMachine]),
+            WholePage("disk-full"),
             // BucketDrillTests runs the steps that need a bucket.
-            var steps = Runbook.Read(runbook).TakeWhile(step => step.Command != "scp restic.env ordo1:").ToList();
+            ("back-up", backUp[..Runbook.Find(backUp, "restic.env")]),
+            WholePage("restore"),
+            WholePage("roll-back"),
+            WholePage("upgrade"),
+            ("machines", machines[addMachine..]),
+            WholePage("admin-token"),
+            WholePage("renew-certificates"),
+            WholePage("recover"),
+            WholePage("standby"),
+        ];
+        foreach (var (runbook, steps) in remainingRunbooks)
+        {
             await Runbook.RunAsync(
                 testbed,
                 backend == "etcd" ? WithEtcdSection(steps, runbook, $"ordo-{runbook}/") : steps
@@ -69,9 +70,14 @@ public sealed class RunbookTests
             .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "runbooks"))
             .Select(Path.GetFileNameWithoutExtension);
         Assert.Equal(
-            remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),
+            remainingRunbooks
+                .Select(runbook => runbook.Name)
+                .Union(["three-machines"], StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal),
             pages.Order(StringComparer.Ordinal)
         );
+
+        static (string, List<Runbook.Step>) WholePage(string name) => (name, Runbook.Read(name));
     }
 
     [Theory]
@@ -132,14 +138,13 @@ public sealed class RunbookTests
     [Fact]
     public void Restore_of_three_machines_needs_at_most_nine_commands_on_one_screen()
     {
-        var steps = Runbook.Read("restore").FindAll(step => !step.IsHidden);
+        var steps = Runbook.Read("restore").FindAll(step => !step.IsAddedByTest);
         var first = steps.FindIndex(IsRetire);
         var last = steps.FindIndex(step => step.Command.Contains("seq resume", StringComparison.Ordinal));
         var commands = steps[first..(last + 1)];
 
-        var visibleLines = File.ReadLines(Repository.GetFullPath("docs/guides/runbooks/restore.md"))
-            .Where(line => !line.StartsWith("<!--", StringComparison.Ordinal));
-        Assert.Contains(visibleLines.Take(35), line => line.Contains("seq resume", StringComparison.Ordinal));
+        var lines = File.ReadLines(Repository.GetFullPath("docs/guides/runbooks/restore.md"));
+        Assert.Contains(lines.Take(35), line => line.Contains("seq resume", StringComparison.Ordinal));
         Assert.Equal(0, first);
         Assert.InRange(commands.Count, 1, 9);
         Assert.Equal(3, commands.TakeWhile(IsRetire).Count());
