@@ -4,12 +4,15 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The nondeterministic values that <see cref="LifecycleMachine"/> needs. The simulator derives them from its seed.
+/// The nondeterministic values and the history store that <see cref="LifecycleMachine"/> needs. The simulator derives
+/// the values from its seed.
 /// </summary>
-public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow)
-{
-    public HistoryStoreFactory OpenHistoryStore { get; init; } = SimpleHistoryStore.Open;
-}
+public sealed record MemberEnvironment(
+    Func<Guid> NewGuid,
+    Func<ulong> NextRandom,
+    Func<DateTimeOffset> GetUtcNow,
+    HistoryStoreFactory OpenHistoryStore
+);
 
 /// <summary>The settings of a <see cref="LifecycleMachine"/>.</summary>
 public sealed record LifecycleOptions

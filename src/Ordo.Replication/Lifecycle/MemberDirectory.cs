@@ -128,11 +128,11 @@ public sealed class MemberDirectory : IDisposable
             Disk,
             new StorageIdentity(Identity.Configuration!.ClusterId, Identity.Member),
             options,
+            _environment.OpenHistoryStore,
             (uint)_environment.NextRandom(),
             IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration),
             modules,
-            Identity.Configuration,
-            _environment.OpenHistoryStore
+            Identity.Configuration
         );
     }
 

@@ -130,9 +130,9 @@ public sealed class PendingRestore : IDisposable
             _disk,
             identity,
             walOptions ?? new WalOptions(),
+            _environment.OpenHistoryStore,
             (uint)_environment.NextRandom(),
-            modules: state.Modules,
-            openHistoryStore: _environment.OpenHistoryStore
+            modules: state.Modules
         );
         if (storage.RecoveredState.HistoryDamage is { } damage)
         {

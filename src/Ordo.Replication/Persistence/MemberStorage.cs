@@ -132,11 +132,11 @@ public sealed class MemberStorage : IDisposable
         IDisk disk,
         StorageIdentity identity,
         WalOptions options,
+        HistoryStoreFactory openHistoryStore,
         uint random,
         ulong baseIncarnation = 0,
         ModuleSet? modules = null,
-        ClusterConfiguration? configuration = null,
-        HistoryStoreFactory? openHistoryStore = null
+        ClusterConfiguration? configuration = null
     )
     {
         var storage = new MemberStorage(
@@ -147,7 +147,7 @@ public sealed class MemberStorage : IDisposable
             baseIncarnation,
             modules ?? OrdoModules.Default,
             configuration,
-            openHistoryStore ?? SimpleHistoryStore.Open
+            openHistoryStore
         );
         var raftState = storage.RecoveredState.RaftState;
         var last =

@@ -10,7 +10,12 @@ public sealed class InitializationTests : IDisposable
 {
     private static readonly string AdminTokenHash = new('a', 64);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-    private static readonly MemberEnvironment Environment = new(Guid.NewGuid, () => 7, () => DateTimeOffset.UnixEpoch);
+    private static readonly MemberEnvironment Environment = new(
+        Guid.NewGuid,
+        () => 7,
+        () => DateTimeOffset.UnixEpoch,
+        SimpleHistoryStore.Open
+    );
     private static readonly LifecycleOptions Defaults = new()
     {
         Members = [.. Enumerable.Range(1, 3).Select(id => new MemberEntry(new MemberId(id), Guid.Empty))],

@@ -11,7 +11,12 @@ public sealed class LifecycleMachineTests : IDisposable
     private static readonly Instant StartTime = new(1_000_000);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromMilliseconds(300);
     private static readonly MemberId Self = new(1);
-    private static readonly MemberEnvironment Environment = new(Guid.NewGuid, () => 7, () => DateTimeOffset.UnixEpoch);
+    private static readonly MemberEnvironment Environment = new(
+        Guid.NewGuid,
+        () => 7,
+        () => DateTimeOffset.UnixEpoch,
+        SimpleHistoryStore.Open
+    );
 
     private readonly MemoryDisk _disk = new();
     private readonly MemberDirectory _directory;

@@ -171,7 +171,13 @@ public sealed class MemberStorageTests
             $"{entry.Index}.{entry.Term}:{Convert.ToHexString(entry.Command.Span)}";
 
         private MemberStorage Open() =>
-            MemberStorage.Open(Disk, WalTestHelpers.SampleStorageIdentity, WalTestHelpers.SmallWalOptions, random: 0);
+            MemberStorage.Open(
+                Disk,
+                WalTestHelpers.SampleStorageIdentity,
+                WalTestHelpers.SmallWalOptions,
+                SimpleHistoryStore.Open,
+                random: 0
+            );
 
         private LogIndex PickIndex(LogIndex min, LogIndex max) => min + _random.Next((int)(max - min) + 1);
 

@@ -10,7 +10,12 @@ namespace Ordo.Replication.Tests;
 public sealed class OlderFormatTests
 {
     private static readonly MemberId Self = new(1);
-    private static readonly MemberEnvironment Environment = new(Guid.NewGuid, () => 1, () => DateTimeOffset.UnixEpoch);
+    private static readonly MemberEnvironment Environment = new(
+        Guid.NewGuid,
+        () => 1,
+        () => DateTimeOffset.UnixEpoch,
+        SimpleHistoryStore.Open
+    );
 
     [Theory]
     [InlineData(1)]
@@ -26,6 +31,7 @@ public sealed class OlderFormatTests
                 disk,
                 storageIdentity,
                 new WalOptions { SegmentBytes = 128 * 1024, MaxPayloadBytes = 1024 },
+                SimpleHistoryStore.Open,
                 random: 1
             )
             .Dispose();
@@ -37,7 +43,7 @@ public sealed class OlderFormatTests
         var before = ReadFiles(disk);
         var error = Assert.Throws<FormatTooOldException>(() => MemberDirectory.Open(disk, "data", Self, Environment));
         Assert.Throws<FormatTooOldException>(() =>
-            MemberStorage.Open(disk, storageIdentity, new WalOptions(), random: 1)
+            MemberStorage.Open(disk, storageIdentity, new WalOptions(), SimpleHistoryStore.Open, random: 1)
         );
 
         Assert.Contains($"format {version}", error.Message, StringComparison.Ordinal);

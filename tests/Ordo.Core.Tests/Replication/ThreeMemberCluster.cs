@@ -162,6 +162,7 @@ internal sealed class ThreeMemberCluster
             _disks[id],
             new StorageIdentity(_clusterId, id),
             SmallSegments,
+            SimpleHistoryStore.Open,
             random: 0,
             modules: CounterModule.Modules
         );

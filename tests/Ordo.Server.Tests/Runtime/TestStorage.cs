@@ -26,7 +26,7 @@ internal static class TestStorage
         };
 
     public static MemberStorage OpenMemberStorage(IDisk disk) =>
-        MemberStorage.Open(disk, SampleStorageIdentity, SmallLog, random: 0);
+        MemberStorage.Open(disk, SampleStorageIdentity, SmallLog, SimpleHistoryStore.Open, random: 0);
 
     /// <summary>Creates a record with one entry.</summary>
     public static LogRecord CreateLogRecord(long index) =>

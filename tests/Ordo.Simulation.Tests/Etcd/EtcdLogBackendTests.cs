@@ -17,7 +17,7 @@ public sealed class EtcdLogBackendTests
     {
         var identity = new StorageIdentity(Guid.NewGuid(), SelfId);
         var options = new WalOptions { SegmentBytes = 256 * 1024, MaxPayloadBytes = 32 * 1024 };
-        using var storage = MemberStorage.Open(new MemoryDisk(), identity, options, random: 0);
+        using var storage = MemberStorage.Open(new MemoryDisk(), identity, options, SimpleHistoryStore.Open, random: 0);
 
         var configuration = new ClusterConfiguration(Guid.NewGuid(), [new MemberEntry(SelfId, Guid.NewGuid())]);
         var memberOptions = new MemberOptions

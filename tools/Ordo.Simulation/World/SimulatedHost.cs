@@ -215,13 +215,21 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>Creates the GUIDs, random numbers, wall clock and history stores for a process on this host.</summary>
-    public MemberEnvironment CreateEnvironment(SeededRandom random) => new(_world.NewGuid, random.NextUInt64, () =>
+    public MemberEnvironment CreateEnvironment(SeededRandom random)
+    {
+        return new(_world.NewGuid, random.NextUInt64, GetUtcNow, OpenHistoryStore);
+
+        DateTimeOffset GetUtcNow()
         {
             var latestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
             return DateTimeOffset.FromUnixTimeMilliseconds(
                 Math.Clamp(Clock.GetWallClockMs(_world.EventQueue.Now), 0, latestMs)
             );
-        }) { OpenHistoryStore = (snapshots, files) => new FailingHistoryStore(SimpleHistoryStore.Open(snapshots, files), _world, this) };
+        }
+
+        IHistoryStore OpenHistoryStore(SnapshotStore snapshots, IReadOnlyList<SnapshotFile> files) =>
+            new FailingHistoryStore(SimpleHistoryStore.Open(snapshots, files), _world, this);
+    }
 
     /// <summary>Mounts an older copy of the member's directory, or an empty directory if the copy is null.</summary>
     public void KillProcessAndSwapDirectory(MemoryDisk? rolledBackCopy)

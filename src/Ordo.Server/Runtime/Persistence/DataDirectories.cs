@@ -11,10 +11,7 @@ internal static class DataDirectories
     /// <summary>The production sources of GUIDs, random numbers and the current time.</summary>
 #pragma warning disable RS0030 // Commands such as restore have no member, so they use the system clock.
     public static MemberEnvironment SystemEnvironment { get; } =
-        new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow)
-        {
-            OpenHistoryStore = OpenHistoryStore,
-        };
+        new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow, OpenHistoryStore);
 #pragma warning restore RS0030
 
     /// <summary>Opens the history with RocksDB, unless the disk is simulated.</summary>

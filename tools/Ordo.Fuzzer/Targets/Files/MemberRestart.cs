@@ -49,7 +49,7 @@ internal static class MemberRestart
     }
 
     private static MemberStorage Open(MemoryDisk disk) =>
-        MemberStorage.Open(disk, SampleCluster.Owner, Options, random: 1);
+        MemberStorage.Open(disk, SampleCluster.Owner, Options, SimpleHistoryStore.Open, random: 1);
 
     private static string Describe(RecoveredState state)
     {
