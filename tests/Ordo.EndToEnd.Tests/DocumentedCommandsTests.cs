@@ -147,23 +147,17 @@ public sealed partial class DocumentedCommandsTests
     [Theory]
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
-    [InlineData("Sequencer", "sequencer", @"^1 +sequencer +3 .* sequencer .* 8\.\d\d \(")]
-    [InlineData("PrimarySequencer", "primary", "^1 +multicast +3 ")]
-    [InlineData("Olympics", "olympics", "^1 +no raffle +3 ")]
+    [InlineData("sequencer", @"^1 +sequencer +3 .* sequencer .* 8\.\d\d \(")]
+    [InlineData("primary", "^1 +multicast +3 ")]
+    [InlineData("olympics", "^1 +no raffle +3 ")]
     public async Task Documented_measurements_of_reference_systems_write_a_table_and_a_chart(
-        string system,
         string name,
         string expectedRow
     )
     {
         var documented = $"{name} --charts docs/reference/charts";
-        Assert.Contains(
-            $"{BenchmarksCommandPrefix} {documented}",
-            await File.ReadAllLinesAsync(
-                Repository.GetFullPath($"systems/{system}/README.md"),
-                TestContext.Current.CancellationToken
-            )
-        );
+        var commands = ReadShellBlocks("docs/reference/benchmarks.md").SelectMany(block => block.Commands);
+        Assert.Contains($"{BenchmarksCommandPrefix} {documented}", commands);
         using var folder = new TemporaryFolder();
         await using var benchmark = TestChildProcess.Start(
             folder.Path,
