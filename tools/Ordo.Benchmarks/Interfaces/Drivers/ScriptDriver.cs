@@ -32,9 +32,12 @@ internal sealed class ScriptDriver(TestChildProcess process) : IDriver
         File.Copy($"{ScriptFolder}/driver.mts", folder["driver.mts"]);
         await CompileAsync("--project", $"{clients}/typescript", "--outDir", folder["node_modules/ordo-client/dist"]);
         File.Copy($"{clients}/typescript/package.json", folder["node_modules/ordo-client/package.json"]);
+
+        // Another version of the client can have other types for a feature that the run does not select.
+        var isCurrent = clients == Repository.GetFullPath("clients");
         await CompileAsync(
             folder["driver.mts"],
-            "--strict",
+            isCurrent ? "--strict" : "--noCheck",
             "--skipLibCheck",
             "--target",
             "es2022",
