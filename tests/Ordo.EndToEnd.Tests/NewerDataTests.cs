@@ -10,6 +10,7 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class NewerDataTests
 {
     private const string Refusal = "Nothing was restored";
+    private const string CreateWithSeries = "seq create inv --format {series}/{yyyy}-{id} --period year";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -208,19 +209,7 @@ public sealed class NewerDataTests
             member,
             [.. names[2..].Append("unwanted").Select(name => $"seq delete {name} --purge --yes")]
         );
-        if (exportsWhileRunning)
-        {
-            await RunAllAsync(member, "seq export-voids newer.json");
-            Directory.Delete(await member.RetireAsync(), recursive: true);
-            (await member.RestoreAsync("backups")).AssertSuccess();
-        }
-        else
-        {
-            await member.RetireAsync();
-            (await member.RestoreAsync("backups --export-newer newer.json")).AssertSuccess();
-        }
-
-        await member.StartMemberAsync();
+        await ExportAndRestoreAsync(member, "backups", exportsWhileRunning);
         var rows = names.Select(name => $"{name},N-1").Append("ids,3");
         (await member.ResumeAsync(rows, "--voids newer.json --create-like purged")).AssertSuccess();
 
@@ -273,12 +262,7 @@ public sealed class NewerDataTests
     {
         const string Next = "next inv --date 2025-05-01 --series";
         await using var member = await RetiringMember.StartAsync();
-        await RunAllAsync(
-            member,
-            "seq create inv --format {series}/{yyyy}-{id} --period year",
-            $"{Next} A",
-            $"{Next} B"
-        );
+        await RunAllAsync(member, CreateWithSeries, $"{Next} A", $"{Next} B");
         var backup = await member.BackUpAsync();
         await RunAllAsync(
             member,
@@ -288,19 +272,7 @@ public sealed class NewerDataTests
             "seq trim inv --through 2030 --yes",
             "seq delete inv --yes"
         );
-        if (exportsWhileRunning)
-        {
-            await RunAllAsync(member, "seq export-voids newer.json");
-            Directory.Delete(await member.RetireAsync(), recursive: true);
-            (await member.RestoreAsync(backup)).AssertSuccess();
-        }
-        else
-        {
-            await member.RetireAsync();
-            (await member.RestoreAsync($"{backup} --export-newer newer.json")).AssertSuccess();
-        }
-
-        await member.StartMemberAsync();
+        await ExportAndRestoreAsync(member, backup, exportsWhileRunning);
         (await member.ResumeAsync(["inv,A/2025-1", "inv,B/2025-1"], "--voids newer.json")).AssertSuccess();
 
         (await member.RunAsync($"{Next} A")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "closed");
@@ -320,6 +292,86 @@ public sealed class NewerDataTests
             (await member.RunAsync($"seq report inv --period {year}"))
                 .AssertSuccess()
                 .Any(line => line.Contains("can be too low", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Part(TestPart.Variants)]
+    public async Task Permanent_closing_outlasts_a_purge_and_a_second_restore(bool exportsWhileRunning)
+    {
+        await using var member = await RetiringMember.StartAsync();
+        await RunAllAsync(member, "seq create inv --format {yyyy}-{id} --period year", "next inv --date 2024-05-01");
+        var backup = await member.BackUpAsync();
+        Directory.Delete(await member.RetireAsync(), recursive: true);
+        (await member.RestoreAsync(backup)).AssertSuccess();
+        await member.StartMemberAsync();
+        const string FirstExport = """{ "sequences": [{ "name": "inv", "trimmedThrough": "2025" }] }""";
+        await File.WriteAllTextAsync(member.GetPath("first.json"), FirstExport, Token);
+        (await member.ResumeAsync(["inv,2024-1"], "--voids first.json")).AssertSuccess();
+        await RunAllAsync(member, "seq delete inv --purge --yes");
+
+        await ExportAndRestoreAsync(member, backup, exportsWhileRunning);
+        (await member.ResumeAsync(["inv,2024-1"], "--voids newer.json")).AssertSuccess();
+
+        (await member.RunAsync("next inv --date 2025-05-01")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "closed"
+        );
+        Assert.Equal(["2026-1"], (await member.RunAsync("next inv --date 2026-05-01")).AssertSuccess());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Part(TestPart.Variants)]
+    public async Task Period_that_was_first_used_after_a_trim_stays_open(bool exportsWhileRunning)
+    {
+        const string Next = "next inv --series A --date";
+        await using var member = await RetiringMember.StartAsync();
+        await RunAllAsync(member, CreateWithSeries, $"{Next} 2025-05-01", "seq close inv 2025");
+        var backup = await member.BackUpAsync();
+        await RunAllAsync(
+            member,
+            "seq trim inv --through 2030 --yes",
+            $"{Next} 2026-05-01 --count 2",
+            "seq close inv 2026",
+            "seq delete inv --purge --yes"
+        );
+
+        await ExportAndRestoreAsync(member, backup, exportsWhileRunning);
+        var plan = (await member.ResumeAsync(["inv,A/2025-1", "inv,A/2026-1"], "--voids newer.json")).AssertSuccess();
+
+        Assert.Contains(plan, line => line.Contains("through 2025 will be closed", StringComparison.Ordinal));
+        Assert.Equal(["A/2026-3"], (await member.RunAsync($"{Next} 2026-05-01")).AssertSuccess());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Part(TestPart.Variants)]
+    public async Task Trim_of_a_purged_sequence_does_not_close_the_year_of_its_successor(bool purgesSuccessor)
+    {
+        const string Next = "next inv --series A --date 2026-05-01";
+        const string Close = "seq close inv 2026";
+        const string Purge = "seq delete inv --purge --yes";
+        await using var member = await RetiringMember.StartAsync();
+        await RunAllAsync(member, CreateWithSeries, Next);
+        var backup = await member.BackUpAsync();
+        await RunAllAsync(member, Close, "seq trim inv --through 2026 --yes", Purge);
+        await RunAllAsync(member, CreateWithSeries, $"{Next} --count 3");
+        await RunAllAsync(member, purgesSuccessor ? [Close, Purge] : []);
+        await ExportAndRestoreAsync(member, backup, exportsWhileRunning: false);
+
+        var undecided = await member.ResumeAsync(["inv,A/2026-3"], "--voids newer.json");
+
+        Assert.Contains("remove the deleted one", undecided.ErrorLines[0], StringComparison.Ordinal);
+        (await member.RunAsync(Next)).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "suspended");
+        var export = JsonNode.Parse(await File.ReadAllTextAsync(member.GetPath("newer.json"), Token))!;
+        export["sequences"]!.AsArray().RemoveAll(item => item!["deleted"] is not null);
+        await File.WriteAllTextAsync(member.GetPath("newer.json"), export.ToJsonString(), Token);
+        (await member.ResumeAsync(["inv,A/2026-3"], "--voids newer.json")).AssertSuccess();
+        Assert.Equal(["A/2026-4"], (await member.RunAsync(Next)).AssertSuccess());
     }
 
     [Fact]
@@ -395,6 +447,24 @@ public sealed class NewerDataTests
         );
 
         result.AssertFailedWithOneErrorLine(1, "retired/member-1", "ordo restore");
+    }
+
+    /// <summary>Writes <c>newer.json</c> in one of the two ways, and starts the member from the backup.</summary>
+    private static async Task ExportAndRestoreAsync(RetiringMember member, string backup, bool exportsWhileRunning)
+    {
+        if (exportsWhileRunning)
+        {
+            await RunAllAsync(member, "seq export-voids newer.json");
+            Directory.Delete(await member.RetireAsync(), recursive: true);
+            (await member.RestoreAsync(backup)).AssertSuccess();
+        }
+        else
+        {
+            await member.RetireAsync();
+            (await member.RestoreAsync($"{backup} --export-newer newer.json")).AssertSuccess();
+        }
+
+        await member.StartMemberAsync();
     }
 
     private static async Task RunAllAsync(RetiringMember member, params string[] commands)

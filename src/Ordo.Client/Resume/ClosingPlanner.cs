@@ -15,8 +15,8 @@ internal sealed class ClosingPlanner(
 
     /// <summary>Returns the last period of a deleted sequence that has to be closed, or null.</summary>
     /// <remarks>
-    /// The audit log has the period that the trim was given, which can be later than any used one. It also has the
-    /// sequence's last number. Without series, that is all there is to know about the period of that number.
+    /// The audit log only shows how far a trim can have reached, which can be later than any used period. It also has
+    /// the sequence's last number. Without series, that is all there is to know about the period of that number.
     /// </remarks>
     /// <param name="last">The counter of that last number.</param>
     public string? LimitToUnknownPeriods(string trimmed, ResumeCounter last)
@@ -25,9 +25,27 @@ internal sealed class ClosingPlanner(
         return string.CompareOrdinal(lastUnknown, trimmed) < 0 ? lastUnknown : trimmed;
     }
 
-    public void PlanPermanentClosing(string trimmed)
+    /// <param name="isNameReused">Whether another sequence took the name afterward, and may use these periods.</param>
+    public async Task PlanAsync(string trimmed, bool isNameReused, bool isLevelOne)
     {
-        if (string.CompareOrdinal(trimmed, details?.Register?.PermanentlyClosedThrough) > 0)
+        if (string.CompareOrdinal(trimmed, details?.Register?.PermanentlyClosedThrough) <= 0)
+        {
+            return;
+        }
+
+        if (isNameReused)
+        {
+            sequence.Errors.Add(
+                $"The old cluster trimmed it through {trimmed}, purged it, and used its name again. To continue the "
+                    + "later sequence, remove the deleted one from the file of voids. Its numbers can then repeat. To "
+                    + "close those periods for good instead, remove only nameReused."
+            );
+        }
+        else if (isLevelOne)
+        {
+            await PlanSingleClosingsAsync(trimmed).ConfigureAwait(false);
+        }
+        else
         {
             sequence.PermanentlyCloseThrough = trimmed;
             sequence.Warnings.Add(
@@ -42,7 +60,7 @@ internal sealed class ClosingPlanner(
     /// Each closing stores a counter and an audit record, so a daily sequence cannot close all days since 2000. The
     /// year before the first known period is included, because documents can be backdated.
     /// </remarks>
-    public async Task PlanSingleClosingsAsync(string trimmed)
+    private async Task PlanSingleClosingsAsync(string trimmed)
     {
         var counters = details is null
             ? []

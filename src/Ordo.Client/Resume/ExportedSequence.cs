@@ -6,6 +6,11 @@ namespace Ordo.Client;
 /// <param name="Deleted">True if the old cluster has deleted the sequence, so that the file does not create it.</param>
 /// <param name="Formats">All formats, oldest first, if there are several.</param>
 /// <param name="TrimmedThrough">The last period whose counters any earlier cluster has dropped, or null.</param>
+/// <param name="PermanentlyClosedThrough">
+/// The last period of a deleted sequence that was closed permanently, or null. Its last number does not limit that
+/// period, because a cluster before its restore may have issued later ones.
+/// </param>
+/// <param name="NameReused">True if the old cluster has purged a trimmed sequence, and used its name again.</param>
 internal sealed record ExportedSequence(
     string Name,
     ExportedSettings? Settings = null,
@@ -13,7 +18,9 @@ internal sealed record ExportedSequence(
     IReadOnlyList<ExportedVoid>? Voids = null,
     bool? Deleted = null,
     IReadOnlyList<ExportedFormat>? Formats = null,
-    string? TrimmedThrough = null
+    string? TrimmedThrough = null,
+    string? PermanentlyClosedThrough = null,
+    bool? NameReused = null
 )
 {
     /// <param name="sequence">The sequence, with its register if it has one.</param>

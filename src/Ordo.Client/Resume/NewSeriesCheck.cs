@@ -3,7 +3,8 @@ namespace Ordo.Client;
 /// <summary>Checks the new series of a sequence together if they are too many for one preview.</summary>
 /// <remarks>
 /// The resume itself would be rejected too, but only after its first batches had added their series. A series cannot be
-/// removed, so a wrong spelling would then block the right one forever.
+/// removed, so a wrong spelling would then block the right one forever. At feature level 1, all allowed series fit into
+/// one preview, which rejects any further one, so this check never runs.
 /// </remarks>
 internal static class NewSeriesCheck
 {

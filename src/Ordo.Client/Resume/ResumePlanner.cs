@@ -206,21 +206,20 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             sequence.Errors.Add(cause);
         }
 
-        var trimmedItems = exported.FindAll(item => item.TrimmedThrough is not null);
+        if (voids.Count > 0 && sequence is { IsDeleted: false, Errors.Count: 0 })
+        {
+            await CheckVoidsAsync(sequence, voids, isLevelOne).ConfigureAwait(false);
+        }
+
+        var trimmedItems = exported.FindAll(item => (item.TrimmedThrough ?? item.PermanentlyClosedThrough) is not null);
         if (trimmedItems.Count > 0 && sequence is { IsDeleted: false, Errors.Count: 0 })
         {
             await PlanClosingAsync(sequence, trimmedItems, isLevelOne).ConfigureAwait(false);
-            if (isLevelOne)
-            {
-                SkipVoidsWithUnknownDigits(sequence, voids);
-            }
         }
+    }
 
-        if (voids.Count == 0 || sequence.IsDeleted || sequence.Errors.Count > 0)
-        {
-            return;
-        }
-
+    private async Task CheckVoidsAsync(PlannedSequence sequence, List<ExportedVoid> voids, bool isLevelOne)
+    {
         if (!sequence.HasFormat)
         {
             AddError(sequence, row: null, "The file of voids has voids for it, but it has no format.");
@@ -233,46 +232,41 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         {
             await PlanVoidsAsync(sequence, voids).ConfigureAwait(false);
         }
+
+        foreach (var entry in sequence.Voids.Where(entry => isLevelOne && entry.Number.Contains(UnknownDigit)))
+        {
+            sequence.Errors.Add(
+                $"{entry.Number} cannot be voided again, because feature level 1 needs all its digits. Complete it in "
+                    + "the file of voids with any date of its period. Remove it only if that period was trimmed."
+            );
+        }
     }
 
     private async Task PlanClosingAsync(PlannedSequence sequence, List<ExportedSequence> trimmedItems, bool isLevelOne)
     {
         var details = await client.GetSequence(sequence.Name).GetAsync(cancellationToken: stop).ConfigureAwait(false);
         var closing = new ClosingPlanner(client, sequence, details, stop);
-        List<string?> periods = [];
+        List<(string? Period, bool? NameReused)> ends = [];
         foreach (var item in trimmedItems)
         {
-            var last = await FindLastCounterOfDeletedAsync(sequence, item).ConfigureAwait(false);
-            periods.Add(last is null ? item.TrimmedThrough : closing.LimitToUnknownPeriods(item.TrimmedThrough!, last));
+            var trimmed = item.TrimmedThrough;
+            if (
+                trimmed is not null
+                && await FindLastCounterOfDeletedAsync(sequence, item).ConfigureAwait(false) is { } last
+            )
+            {
+                trimmed = closing.LimitToUnknownPeriods(trimmed, last);
+            }
+
+            ends.Add((trimmed, item.NameReused));
+            ends.Add((item.PermanentlyClosedThrough, item.NameReused));
         }
 
         // The names of periods sort by date.
-        if (periods.Max(StringComparer.Ordinal) is not { } trimmed)
+        if (ends.Select(end => end.Period).Max(StringComparer.Ordinal) is { } through)
         {
-            return;
+            await closing.PlanAsync(through, ends.Contains((through, true)), isLevelOne).ConfigureAwait(false);
         }
-
-        if (isLevelOne)
-        {
-            await closing.PlanSingleClosingsAsync(trimmed).ConfigureAwait(false);
-        }
-        else
-        {
-            closing.PlanPermanentClosing(trimmed);
-        }
-    }
-
-    /// <summary>Feature level 1 cannot void these, nor tell whether they belong to a closed period.</summary>
-    private static void SkipVoidsWithUnknownDigits(PlannedSequence sequence, List<ExportedVoid> voids)
-    {
-        var skipped = voids.FindAll(entry => entry.Number.Contains(UnknownDigit));
-        voids.RemoveAll(entry => entry.Number.Contains(UnknownDigit));
-        sequence.Warnings.AddRange(
-            skipped.Select(entry =>
-                $"{entry.Number} is not voided again, because feature level 1 needs all its digits. Unless the old "
-                + "cluster has trimmed its period, void it with any date of that period."
-            )
-        );
     }
 
     private async Task<ResumeCounter?> FindLastCounterOfDeletedAsync(PlannedSequence sequence, ExportedSequence item)

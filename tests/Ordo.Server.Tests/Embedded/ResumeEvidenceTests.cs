@@ -168,6 +168,35 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("2024/1")]
+    [InlineData("2025/3")]
+    public async Task Permanent_closing_of_a_deleted_sequence_is_not_limited_by_its_last_number(string last)
+    {
+        var client = await StartAsync(_hosts, [new CreateRegisterCommand("inv", "{yyyy}/{id}", new(PeriodKind.Year))]);
+        var deleted = new ExportedSequence("inv", LastNumbers: [last], Deleted: true, PermanentlyClosedThrough: "2025");
+
+        await ResumeAsync(client, All with { Voids = [new VoidExport([deleted], ids: [])] });
+
+        var details = (await client.GetSequence("inv").GetAsync(cancellationToken: Token))!;
+        Assert.Equal((false, "2025"), (details.Suspended, details.Register!.PermanentlyClosedThrough));
+    }
+
+    [Fact]
+    public async Task Reused_name_needs_no_decision_if_the_later_sequence_was_trimmed_further()
+    {
+        var client = await StartAsync(_hosts, [Backup[0]]);
+        var purged = new ExportedSequence("inv", Deleted: true, TrimmedThrough: "2024", NameReused: true);
+        var later = new ExportedSequence("inv", LastNumbers: ["A/2025/3"], TrimmedThrough: "2025");
+
+        var alone = await PlanAsync(client, All with { Voids = [new VoidExport([purged], ids: [])] });
+        await ResumeAsync(client, All with { Voids = [new VoidExport([purged, later], ids: [])] });
+
+        Assert.Contains("used its name again", Assert.Single(alone.Errors), StringComparison.Ordinal);
+        var details = (await client.GetSequence("inv").GetAsync(cancellationToken: Token))!;
+        Assert.Equal((false, "2025"), (details.Suspended, details.Register!.PermanentlyClosedThrough));
+    }
+
+    [Theory]
     [InlineData(NumberPeriod.Never, PeriodKind.None)]
     [InlineData(NumberPeriod.Year, PeriodKind.Year)]
     [InlineData(NumberPeriod.Quarter, PeriodKind.Quarter)]

@@ -15,16 +15,27 @@ internal static class DiscardedNumbers
 {
     private const string CreateAction = "sequence.create";
     private const string VoidAction = "number.void";
+    private const string CloseAction = "sequence.close";
+    private const string TrimAction = "sequence.trim";
 
     public static bool IsNeeded(AuditRecord record) =>
-        record.Action is CreateAction or VoidAction or "sequence.advance" || IsDeletion(record) || IsTrim(record);
+        record.Action is CreateAction or VoidAction or CloseAction or TrimAction or "sequence.advance"
+        || IsDeletion(record);
 
     /// <summary>Returns what a newer state has discarded since the source of a restore.</summary>
     public static IEnumerable<ExportedSequence> Find(OtherState other, OrdoState source)
     {
-        var earlier = StoredAuditLog.Read(source).Select(record => (record.Offset, record.TimeMs)).ToHashSet();
-        var later = other.Records.Where(record => !earlier.Contains((record.Offset, record.TimeMs)));
-        return Find(later, other.Sequences, isInBackup: name => source.Sequences.TryGet(name, out _));
+        var known = StoredAuditLog.Read(source).Select(record => (record.Offset, record.TimeMs)).ToHashSet();
+        var byIsKnown = other.Records.ToLookup(record => known.Contains((record.Offset, record.TimeMs)));
+
+        // A trim after the backup can remove periods that were closed before it.
+        var earlierClosings = byIsKnown[true]
+            .GroupBy(record => record.Name)
+            .SelectMany(group => SplitBySequence(group)[^1])
+            .Where(record => record.Action == CloseAction && !IsPermanentClosing(record));
+        return Find(earlierClosings.Concat(byIsKnown[false]), other.Sequences, isInBackup: name =>
+            source.Sequences.TryGet(name, out _)
+        );
     }
 
     /// <param name="records">The needed records, oldest first.</param>
@@ -54,18 +65,45 @@ internal static class DiscardedNumbers
             else if (isInBackup(group.Key) || current is null)
             {
                 var lastNumbers = history.Select(record => record.FindDetail(IsDeletion(record) ? "last" : "through"));
+                var trimmedThrough = FindLastTrimmed(history);
+                var closedThrough = history.Where(IsPermanentClosing).Select(GetPeriod).Max(StringComparer.Ordinal);
+                var hasSuccessor = current is not null || history != histories[^1];
                 yield return new ExportedSequence(
                     group.Key,
                     LastNumbers: [.. lastNumbers.OfType<string>()],
                     Voids: GetVoids(history),
                     Deleted: true,
-                    TrimmedThrough: history
-                        .Where(IsTrim)
-                        .Select(record => record.FindDetail("throughPeriod"))
-                        .Max(StringComparer.Ordinal)
+                    TrimmedThrough: trimmedThrough,
+                    PermanentlyClosedThrough: closedThrough,
+                    NameReused: hasSuccessor && (trimmedThrough ?? closedThrough) is not null ? true : null
                 );
             }
         }
+    }
+
+    /// <summary>Returns the last period that a trim can have removed, or null.</summary>
+    /// <remarks>
+    /// A trim can be given any later period, but it removes only those that are closed by then. If the audit log no
+    /// longer has a closing, only the given period is known. The names of periods sort by date.
+    /// </remarks>
+    private static string? FindLastTrimmed(List<AuditRecord> history)
+    {
+        string? lastClosed = null;
+        List<string?> trimmed = [];
+        foreach (var record in history)
+        {
+            string?[] periods = [lastClosed, GetPeriod(record)];
+            if (record.Action == CloseAction)
+            {
+                lastClosed = periods.Max(StringComparer.Ordinal);
+            }
+            else if (record.Action == TrimAction)
+            {
+                trimmed.Add(periods.OfType<string>().Min(StringComparer.Ordinal));
+            }
+        }
+
+        return trimmed.Max(StringComparer.Ordinal);
     }
 
     /// <summary>The first list is for the sequence that existed before the records. It can be empty.</summary>
@@ -108,7 +146,9 @@ internal static class DiscardedNumbers
     private static bool IsDeletion(AuditRecord record) => record.Action is "sequence.delete" or "sequence.purge";
 
     /// <remarks>A permanent closing stands for a trim in the cluster before a restore.</remarks>
-    private static bool IsTrim(AuditRecord record) =>
-        record.Action == "sequence.trim"
-        || (record.Action == "sequence.close" && record.FindDetail("permanent") == "true");
+    private static bool IsPermanentClosing(AuditRecord record) =>
+        record.Action == CloseAction && record.FindDetail("permanent") == "true";
+
+    private static string? GetPeriod(AuditRecord record) =>
+        record.FindDetail("throughPeriod") ?? record.FindDetail("period");
 }
