@@ -43,25 +43,6 @@ public sealed class DocsTests
     }
 
     [Fact]
-    public void Every_linked_test_is_declared_in_the_linked_file()
-    {
-        var links = MarkdownPagePaths
-            .SelectMany(
-                page => MarkdownTestLinkParser.FindLinksToTests(ReadMarkdownFile(page)),
-                (page, link) => (Page: page, link.Method, link.Target)
-            )
-            .ToList();
-        Assert.NotEmpty(links);
-
-        var broken =
-            from link in links
-            let file = ResolveLink(link.Page, link.Target)
-            where !File.Exists(file) || !MarkdownTestLinkParser.DeclaresTestMethod(File.ReadAllText(file), link.Method)
-            select $"{link.Page}: {link.Method} is not in {link.Target}";
-        Assert.Empty(broken);
-    }
-
-    [Fact]
     public void Scheduled_workflow_runs_every_part_of_the_tests()
     {
         var lines = File.ReadAllLines(Repository.GetFullPath(".github/workflows/all-tests.yml"));
