@@ -68,8 +68,8 @@ public sealed class ShellCompletionTests
     [InlineData("~/ordo ne", "next")]
     [InlineData(
         "~/ordo seq ",
-        "advance check close create delete expire-keys export-voids get list ls register reopen report resume rm set "
-            + "show trim update void"
+        "advance check close create delete expire-keys export-voids get import list ls register reopen report resume "
+            + "rm set show trim update void"
     )]
     public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {
