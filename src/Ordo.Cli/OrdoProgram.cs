@@ -160,6 +160,10 @@ internal static class OrdoProgram
         }
 
         var help = root.Options.OfType<HelpOption>().Single();
+
+        // These default aliases are also paths of nodes. A command for such a node would only print its help.
+        help.Aliases.Remove("/h");
+        help.Aliases.Remove("/?");
         help.Action = new HelpWithExamplesAction(new GroupedHelpAction((HelpAction)help.Action!, commands));
         return root;
     }

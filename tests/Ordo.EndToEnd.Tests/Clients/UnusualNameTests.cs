@@ -19,6 +19,7 @@ public sealed class UnusualNameTests(ClientPackages packages)
         "a\\b",
         "-x",
         "?",
+        "h",
         "commit",
         "Zoë 日本",
         new('日', 1365),
