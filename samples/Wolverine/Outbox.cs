@@ -1,8 +1,8 @@
 // Publishes a message for each invoice number through Wolverine's outbox, in the transaction that stores the number.
 // Run it with the connection string of an empty PostgreSQL database: dotnet run Outbox.cs -- "Host=localhost;..."
 #:package Npgsql.EntityFrameworkCore.PostgreSQL@10.0.3
-#:package Ordo.EntityFrameworkCore@1.0.0-rc.1
-#:package Ordo.Testing@1.0.0-rc.1
+#:package Ordo.EntityFrameworkCore@1.0.0-rc.2
+#:package Ordo.Testing@1.0.0-rc.2
 #:package WolverineFx.EntityFrameworkCore@6.64.2
 #:package WolverineFx.Postgresql@6.64.2
 #:package WolverineFx.RuntimeCompilation@6.64.2
