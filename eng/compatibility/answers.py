@@ -8,7 +8,8 @@ from member import Request
 
 PREFIXES = ("snapshot", "log")
 # These fields are written for people, or depend on the clock, the machine or what a member logs when it starts.
-UNSTABLE_FIELDS = {"title", "detail", "position", "remainingTtl", "lagAge", "historyStart", "memory", "disk", "kinds"}
+UNSTABLE_FIELDS = {"title", "detail", "position", "remainingTtl", "lagAge", "historyStart", "auditOffset"}
+UNSTABLE_FIELDS |= {"memory", "disk", "kinds"}
 # A write during the test gets its time and its position in the log from the test. A restore also gives out new IDs.
 FIELDS_OF_WRITES = {"metadata", "keyRetentionEndsAt"}
 FIELDS_OF_RESTORES = {"topicId", "ackId"}
@@ -37,7 +38,8 @@ def record_answers(probes: list[Request], audit_record_count: int, is_restored: 
 def list_reads(audit_record_count: int) -> Iterator[Request]:
     # A later release may append to the audit log when it starts, so only the stored records are read.
     paths = [f"audit?limit={audit_record_count}"]
-    paths += ["sequences", "topics", "users", "leases", "locks", "cluster/settings", "cluster/quotas"]
+    paths += ["sequences", "sequences?deleted=true", "topics", "users", "leases", "locks"]
+    paths += ["cluster/settings", "cluster/quotas"]
     for prefix in PREFIXES:
         paths += [f"audit?name={prefix}.invoices", f"tree/subtree/{prefix}"]
     for sequence in Request("GET", "sequences").send()["sequences"]:

@@ -5,7 +5,7 @@ import socket
 import struct
 from typing import Any
 
-from member import API_PORT, ZOOKEEPER_PORT, Member, Request
+from member import ADMIN_TOKEN, API_PORT, ZOOKEEPER_PORT, Member, Request
 from programs import wait_until
 
 INVOICES = {"format": "INV-{yyyy}-{id:000}", "period": "year"}
@@ -24,9 +24,14 @@ class ClusterSample:
         Request("PATCH", "cluster/settings", {"autoCreateSequences": True}).send()
         self._write_users()
         self._write_sequences()
+        self._write_conditional_deletions()
         self._write_registers()
+        self._write_closed_periods()
+        self._write_void_with_stated_date()
+        self._write_groups()
         self._write_topics()
         self._write_consumers()
+        self._write_partial_replays()
         self._write_sessions()
         self._write_locks()
         self._write_tree()
@@ -51,6 +56,11 @@ class ClusterSample:
             Request("PATCH", f"users/{name}", {"bind": identity}).send()
         Request("PATCH", f"users/{name}", {"unbind": identity}).send()
         Request("PUT", f"users/{name}-tokenless", {"permissions": {"read": [name]}}).send()
+        change = {"expectedPermissions": {"read": [name]}, "permissions": {"read": [name], "write": [name]}}
+        Request("PATCH", f"users/{name}-tokenless", change).send()
+        stale_update = Request("PATCH", f"users/{name}-tokenless", dict(change, session=start_session()))
+        stale_update.try_send()
+        self._probes.append(stale_update)
         Request("PUT", f"users/{name}-deleted", {**hash_token(f"{name}-deleted"), "permissions": permissions}).send()
         Request("DELETE", f"users/{name}-deleted").send()
         for user in (name, f"{name}-old", f"{name}-deleted"):
@@ -59,6 +69,7 @@ class ClusterSample:
     def _write_sequences(self) -> None:
         self._create("ids", start=100, step=5, keyRetention="2d")
         self._send_and_probe("POST", "sequences/{}.ids/next", count=41, idempotencyKey="first")
+        self._probe("POST", "sequences/{}.ids/next", count=41, idempotencyKey="first", mustExist=True)
         self._send("POST", "sequences/{}.ids/advance", afterId=1000, reason="migration")
         self._send("PATCH", "sequences/{}.ids", keyRetention="30d")
         self._create("large", start=2**62)
@@ -71,7 +82,19 @@ class ClusterSample:
             self._send_and_probe("POST", f"sequences/{{}}.{name}/next", mustExist=True)
             self._send("DELETE", f"sequences/{{}}.{name}{query}")
         self._probe("PUT", "sequences/{}.deleted", start=1)
+        self._reject_and_probe("PATCH", "sequences/{}.deleted", keyRetention="2d")
         self._probe("PUT", "sequences/{}.deleted", start=2)
+
+    def _write_conditional_deletions(self) -> None:
+        for name in ("idle", "busy", "forgotten"):
+            self._create(name)
+            self._send_and_probe("POST", f"sequences/{{}}.{name}/next", mustExist=True)
+        last_use = self._send("GET", "sequences/{}.idle")["lastUsedAt"]
+        self._send("DELETE", f"sequences/{{}}.idle?expectedLastUsedAt={last_use}")
+        self._reject("DELETE", "sequences/{}.busy?expectedLastUsedAt=2026-01-01T00:00:00Z")
+        self._reject("DELETE", "sequences/{}.busy?purge=true&mustBeDeleted=true")
+        self._send("DELETE", "sequences/{}.forgotten")
+        self._send("DELETE", "sequences/{}.forgotten?purge=true&mustBeDeleted=true")
 
     def _write_registers(self) -> None:
         self._create("invoices", **INVOICES, periodStartIds={"2026": 50, "2028": 500}, maxLength=20)
@@ -80,10 +103,14 @@ class ClusterSample:
             self._send("POST", f"sequences/{{}}.invoices/periods/{year}/close")
         self._send("POST", "sequences/{}.invoices/periods/2025/reopen")
         self._send("POST", "sequences/{}.invoices/trim", throughPeriod="2023")
+        self._probe("GET", "sequences/{}.invoices/periods/2023")
+        self._probe("POST", "sequences/{}.invoices/void", number="INV-2023-002", reason="trimmed")
         for key in ("valid", "void"):
             fields = {"date": "2026-12-31", "idempotencyKey": key, "reference": f"Bestellung für {key}"}
             self._send_and_probe("POST", "sequences/{}.invoices/next", **fields)
         self._send("POST", "sequences/{}.invoices/void", number="INV-2026-051", reason="mistake")
+        for key in ("valid", "void"):
+            self._reject_and_probe("POST", "sequences/{}.invoices/next", date="2026-12-30", idempotencyKey=key)
         self._send("POST", "sequences/{}.invoices/advance", afterNumber="INV-2026-060", reason="paper forms")
         self._send("POST", "sequences/{}.invoices/void", number="INV-2026-055", reason="lost")
         self._send("PATCH", "sequences/{}.invoices", format="R{yyyy}/{id:0000}{mod97}", fromPeriod="2027")
@@ -104,6 +131,38 @@ class ClusterSample:
             self._create(period, format=text + "-{id}", period=period)
             self._send_and_probe("POST", f"sequences/{{}}.{period}/next", date="2026-03-04")
 
+    def _write_closed_periods(self) -> None:
+        self._create("closed", **INVOICES)
+        for year in (2021, 2023, 2026):
+            self._send("POST", "sequences/{}.closed/next", date=f"{year}-06-01")
+        self._send("POST", "sequences/{}.closed/close", throughPeriod="2021", permanent=True)
+        self._send("POST", "sequences/{}.closed/close", throughPeriod="2025")
+        self._send("POST", "sequences/{}.closed/periods/2024/reopen")
+        for invalid in ("2026-Q1", "2095"):
+            self._reject_and_probe("POST", "sequences/{}.closed/close", throughPeriod=invalid)
+        for year in range(2020, 2027):
+            self._probe("GET", f"sequences/{{}}.closed/periods/{year}")
+            self._probe("POST", "sequences/{}.closed/next", date=f"{year}-12-31")
+            self._probe("POST", f"sequences/{{}}.closed/periods/{year}/reopen")
+
+    def _write_void_with_stated_date(self) -> None:
+        """The register knows the month of a skipped number only from its void."""
+        self._create("dated", format="D/{yyyy}/{MM}/{id}", period="year")
+        self._send("POST", "sequences/{}.dated/advance", afterNumber="D/2026/05/4")
+        self._send_and_probe("POST", "sequences/{}.dated/void", number="D/2026/03/2", reason="lost")
+
+    def _write_groups(self) -> None:
+        self._create("group")
+        self._create("group-invoices", **INVOICES)
+        self._send("POST", "sequences/{}.group-invoices/periods/2025/close")
+        keys = [{"idempotencyKey": key} for key in ("a", "b", "a")]
+        dates = [{"date": f"{year}-06-01"} for year in (2026, 2025, 2027)]
+        documents = [{**date, "idempotencyKey": date["date"], "reference": "order"} for date in dates]
+        for name, groups in (("group", (keys, [{}, {}])), ("group-invoices", (documents, dates))):
+            path = f"sequences/{{}}.{name}/next-group"
+            self._send_and_probe("POST", path, requests=groups[0])
+            self._send_and_probe("POST", path, requests=groups[1], session=start_session(get_token(self._prefix)))
+
     def _write_topics(self) -> None:
         retention = {"maxMessages": 100, "maxBytes": 1_000_000, "maxAge": "365d"}
         self._send("PUT", "topics/{}.events", retention=retention, keyRetention="3d")
@@ -114,6 +173,9 @@ class ClusterSample:
             {"data": ""},
         ]
         self._send_and_probe("POST", "topics/{}.events/publish", messages=messages, idempotencyKey="first")
+        first, retry = [[{"data": "traced", "headers": {"baggage": f"attempt={number}"}}] for number in (1, 2)]
+        self._send("POST", "topics/{}.events/publish", messages=first, idempotencyKey="traced")
+        self._probe("POST", "topics/{}.events/publish", messages=retry, idempotencyKey="traced", mustExist=True)
         self._send("PUT", "topics/{}.events/consumers/behind", start={"offset": 1})
         self._send("POST", "topics/{}.events/trim", before=2)
         self._send_and_probe("POST", "topics/{}.short/publish", messages=messages, idempotencyKey="first")
@@ -144,6 +206,27 @@ class ClusterSample:
         self._send("DELETE", "topics/{}.jobs/consumers/deleted")
         self._probe("POST", "topics/{}.jobs/consumers/dead/replay")
 
+    def _write_partial_replays(self) -> None:
+        """Replays only the second of three dead letters, which leaves a gap in a backlog and in its later replay."""
+        for name in ("backlog-gap", "replay-gap"):
+            path = f"topics/{{}}.jobs/consumers/{name}"
+            failure = {"deadLetterTopic": f"{self._prefix}.{name}", "attempts": 1}
+            self._send("PUT", f"topics/{{}}.{name}")
+            self._send("PUT", path, start={"offset": 1})
+            for _ in range(2):
+                self._send("POST", f"{path}/dead-letter", ackId=self._fetch_ack_id(path), **failure)
+            self._send("POST", f"{path}/replay", fromOffset=2)
+            self._send("POST", f"{path}/acknowledge", ackId=self._fetch_ack_id(path))
+            self._send("POST", f"{path}/dead-letter", ackId=self._fetch_ack_id(path), **failure)
+
+        self._send("POST", "topics/{}.jobs/consumers/replay-gap/replay")
+        path = "topics/{}.jobs/consumers/backlog-gap"
+        other_topic = {"deadLetterTopic": f"{self._prefix}.dead", "attempts": 1}
+        self._probe("POST", f"{path}/dead-letter", ackId=self._fetch_ack_id(path), **other_topic)
+        self._reject_and_probe("POST", f"{path}/replay", fromOffset=4)
+        self._probe("POST", f"{path}/replay", fromOffset=4)
+        self._probe("POST", f"{path}/replay")
+
     def _write_sessions(self) -> None:
         self._create("sessions")
         for is_deleted in (False, True):
@@ -156,7 +239,7 @@ class ClusterSample:
                 self._send("DELETE", f"sessions/{id}")
 
     def _write_batches(self) -> None:
-        """The .NET client sends concurrent calls as batches and groups, which the HTTP API cannot create."""
+        """The .NET client sends concurrent calls as batches, which the HTTP API cannot create."""
         load = f"bench next --server 127.0.0.1:{API_PORT} --callers 8 --duration 100ms --warm-up 0s".split()
         self._member.run(*load, "--keys")
         self._member.run(*load, "--count", "2")
@@ -194,6 +277,11 @@ class ClusterSample:
         path = f"/{self._prefix}/deleted"
         operations = [{"create": {"path": path}}, {"check": {"path": path}}, {"delete": {"path": path}}]
         self._send("POST", "tree/commit", operations=operations)
+        root = f"/{self._prefix}"
+        position = self._send("GET", "nodes/{}")["metadata"]["createdPosition"]
+        right, wrong = [{"check": {"path": root, "expectedCreatedPosition": position + error}} for error in (0, 1)]
+        self._send("POST", "tree/commit", operations=[right, {"create": {"path": f"{root}/checked"}}])
+        self._reject_and_probe("POST", "tree/commit", operations=[wrong, {"delete": {"path": f"{root}/checked"}}])
         self._send("PUT", "tree/acl/{}/ttl", acl=[{"scheme": "world", "id": "anyone", "permissions": ["read"]}])
 
     def _write_expiring_node(self) -> None:
@@ -219,6 +307,9 @@ class ClusterSample:
     def _create(self, name: str, **settings: object) -> None:
         self._send("PUT", f"sequences/{{}}.{name}", **settings)
 
+    def _fetch_ack_id(self, consumer_path: str) -> Any:
+        return self._send("GET", f"{consumer_path}/messages")["messages"][0]["ackId"]
+
     def _create_request(self, method: str, path: str, **fields: object) -> Request:
         return Request(method, path.format(self._prefix), fields or None, get_token(self._prefix))
 
@@ -231,6 +322,22 @@ class ClusterSample:
     def _send_and_probe(self, method: str, path: str, **fields: object) -> None:
         self._send(method, path, **fields)
         self._probe(method, path, **fields)
+
+    def _reject(self, method: str, path: str, **fields: object) -> None:
+        status, response = self._create_request(method, path, **fields).try_send()
+        if not 404 <= status < 500:
+            raise RuntimeError(f"The state machine has not rejected {method} {path}: {response}")
+
+    def _reject_and_probe(self, method: str, path: str, **fields: object) -> None:
+        """A client session stores the rejection, so its status and payload become part of the data."""
+        session = start_session(get_token(self._prefix))
+        self._reject(method, path, **fields, session=session)
+        self._probe(method, path, **fields, session=session)
+
+
+def start_session(token: str = ADMIN_TOKEN) -> dict[str, object]:
+    """Returns the field `session` for the first request of a new client session."""
+    return {"sessionId": Request("POST", "sessions", token=token).send()["id"], "requestNumber": 1, "lowestPending": 1}
 
 
 def get_token(user: str) -> str:

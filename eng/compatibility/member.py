@@ -60,8 +60,8 @@ class Member:
     def run(self, *arguments: str | Path) -> None:
         subprocess.check_output([self._ordo, *arguments], cwd=self.folder, env=self._environment)
 
-    def restore(self, backup: Path) -> None:
-        self.run("restore", backup, "--config", "ordo.json")
+    def restore(self, backup: Path, *options: str) -> None:
+        self.run("restore", backup, "--config", "ordo.json", *options)
 
     @contextmanager
     def serving(self) -> Iterator[Process]:

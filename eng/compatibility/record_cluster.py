@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Usage: record_cluster.py ORDO_EXECUTABLE raft|etcd|restored ARCHIVE
+"""Usage: record_cluster.py ORDO_EXECUTABLE raft|etcd|restored|upgraded ARCHIVE
 
 Records a data directory and a backup, and what the same build answers once it has loaded them.
 """
@@ -17,6 +17,7 @@ from typing import Any
 from urllib.request import urlopen
 
 import restored_sample
+import upgraded_sample
 from answers import record_answers
 from cluster_sample import ClusterSample
 from member import ETCD_URL, Member, Request
@@ -51,7 +52,9 @@ class Recorder:
         member = self._create_member(YEAR_OF_DATA)
         if self._kind == "restored":
             original, restored = [self._create_member(YEAR_OF_DATA) for _ in range(2)]
-            member.restore(restored_sample.create_backup(original, restored))
+            restored_sample.restore_twice(original, restored, member)
+        elif self._kind == "upgraded":
+            upgraded_sample.copy_old_data(member)
 
         with self._running_backend(), member.serving() as process:
             # A backup causes a snapshot, so the first data is in that snapshot, and the second only in the log.
@@ -72,8 +75,12 @@ class Recorder:
             member.run("backup", self._stored / "ordo.backup")
 
     def _write_sample(self, member: Member, prefix: str) -> None:
-        is_restored = self._kind == "restored"
-        self._probes += restored_sample.write(prefix) if is_restored else ClusterSample(member, prefix).write()
+        if self._kind == "restored":
+            self._probes += restored_sample.write(prefix)
+        elif self._kind == "upgraded":
+            self._probes += upgraded_sample.write(prefix)
+        else:
+            self._probes += ClusterSample(member, prefix).write()
 
     def _load_and_ask(self, source: str, year: int) -> list[dict[str, Any]]:
         member = self._create_member(year)

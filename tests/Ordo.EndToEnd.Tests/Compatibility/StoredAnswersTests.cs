@@ -12,13 +12,8 @@ namespace Ordo.EndToEnd.Tests.Compatibility;
 /// </remarks>
 public sealed class StoredAnswersTests
 {
-    private static readonly string[] ArchiveNames = ["raft.tar.gz", "etcd.tar.gz", "restored.tar.gz"];
-
     public static MatrixTheoryData<string, string> Entries =>
-        new(
-            Baselines.Versions.SelectMany(version => ArchiveNames.Select(name => $"{version}/{name}")),
-            [StoredCluster.DataDirectory, StoredCluster.Backup]
-        );
+        new(Baselines.Versions.SelectMany(ListClusterArchives), [StoredCluster.DataDirectory, StoredCluster.Backup]);
 
     [Theory]
     [MemberData(nameof(Entries))]
@@ -41,6 +36,13 @@ public sealed class StoredAnswersTests
         Assert.NotEmpty(answers);
         Baselines.AssertBreaksAreListed(archive, entry, brokenFacts);
     }
+
+    private static IEnumerable<string> ListClusterArchives(string version) =>
+        Directory
+            .GetFiles(Baselines.GetPath(version), "*.tar.gz")
+            .Select(Path.GetFileName)
+            .Where(name => name != "systems.tar.gz")
+            .Select(name => $"{version}/{name}");
 
     /// <summary>Joins the pages, because a busy member ends a page of consumers early.</summary>
     private static async Task<JsonNode> ListConsumersAsync(MemberHttpClient member, StoredAnswer answer)
