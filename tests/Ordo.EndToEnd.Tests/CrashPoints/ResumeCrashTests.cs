@@ -51,7 +51,8 @@ public sealed class ResumeCrashTests
 
             // Omitting the receipts is safe only if the second backup has all their numbers.
             await File.WriteAllLinesAsync(cluster.GetPath("plain.csv"), [$"invoices,{LastInvoice}", "tickets,500"]);
-            var result = await RunAsync(cluster, "seq", "resume", "--used=plain.csv", "--all", "--yes");
+            string[] resume = ["seq", "resume", "--used=plain.csv", "--all", "--accept-incomplete=receipts", "--yes"];
+            var result = await RunAsync(cluster, resume);
             Assert.Equal(wereReceiptsSuspended ? 1 : 0, result.ExitCode);
             Assert.Equal(wereReceiptsSuspended, await AreReceiptsSuspendedAsync(cluster, workload));
             if (wereReceiptsSuspended)
