@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -201,6 +202,15 @@ public sealed class JoinMachine
             return new HandshakeRejection(
                 $"Member {handshake.From} expected member {handshake.To} at this address, but reached member "
                     + $"{Identity.Member}. Compare the member lists in the settings of both members."
+            );
+        }
+
+        // This member must not store such a configuration, because it could not read its own identity again.
+        if (handshake.SenderConfiguration is { InitialFeatureLevel: > OrdoModules.MaxFeatureLevel and var level })
+        {
+            return new HandshakeRejection(
+                $"The cluster of member {handshake.From} requires feature level {level}, but member {Identity.Member} "
+                    + $"supports only level {OrdoModules.MaxFeatureLevel}. Upgrade member {Identity.Member}."
             );
         }
 

@@ -38,6 +38,21 @@ public sealed class JoinMachineTests
     }
 
     [Fact]
+    public void New_directory_does_not_join_a_cluster_of_an_unknown_feature_level()
+    {
+        var machines = CreateJoinedMachines();
+        var identity = new DirectoryIdentity(MemberIds[1], machines[1].Identity.DirectoryId, Configuration: null);
+        var joining = new JoinMachine(MemberIds, identity);
+        var handshake = machines[0].CreateOutgoingHandshake(MemberIds[1]);
+        var newer = handshake.SenderConfiguration! with { InitialFeatureLevel = 100 };
+
+        var rejection = joining.HandleHandshake(handshake with { SenderConfiguration = newer });
+
+        Assert.Contains("requires feature level 100", rejection?.Reason, StringComparison.Ordinal);
+        Assert.Null(joining.Identity.Configuration);
+    }
+
+    [Fact]
     public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
     {
         var localCluster = CreateJoinedMachines();
