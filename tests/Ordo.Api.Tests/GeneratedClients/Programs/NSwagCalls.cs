@@ -68,12 +68,12 @@ async Task CallSequencesAsync()
     await api.ResumeNewNamesAsync(null, null, null, new() { AllSequencesCreated = true });
 
     await api.NextAsync("more", null, null, null, null, null, new());
-    var page = await api.ListSequencesAsync(null, limit: 1, null, null, null, null);
+    var page = await api.ListSequencesAsync(null, limit: 1, null, null, null, null, null, null);
     Assert.Equal(
         "more",
-        (await api.ListSequencesAsync(page.NextAfter, null, null, null, null, null)).Sequences.Single().Name
+        (await api.ListSequencesAsync(page.NextAfter, null, null, null, null, null, null, null)).Sequences.Single().Name
     );
-    await api.DeleteSequenceAsync("ids", null, null, null, null, null);
+    await api.DeleteSequenceAsync("ids", null, null, null, null, null, null, null);
     await AssertRejectedAsync("sequence-not-found", api.GetSequenceAsync("ids", null));
 }
 
@@ -95,6 +95,7 @@ async Task CallRegistersAsync()
     await api.VoidNumberAsync("invoices", null, null, null, null, new() { Number = issued.Number, Reason = "Typo" });
     var page = await api.ListEntriesAsync(
         "invoices",
+        null,
         null,
         null,
         null,
