@@ -47,6 +47,40 @@ public abstract class CallbackTests(IDatabaseFixture? database) : DatabaseTest(d
     }
 
     [Fact]
+    public async Task Disposal_of_the_application_cancels_a_round_and_waits_for_it()
+    {
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource canceled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource mayEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var application = CreateApplication(numbering =>
+        {
+            numbering.MaxWait = TimeSpan.Zero;
+            numbering.For<Invoice>().OnNumbered(BlockAsync);
+        });
+        await application.SaveAsync(new Invoice());
+        await started.Task.WaitAsync(Eventually.DefaultTimeout);
+
+        var disposal = application.DisposeAsync().AsTask();
+        await canceled.Task.WaitAsync(Eventually.DefaultTimeout);
+        var hasEndedEarly = disposal.IsCompleted;
+        mayEnd.SetResult();
+        await disposal;
+
+        Assert.False(hasEndedEarly);
+        await RecoverAsync();
+        await AssertNumbersAsync("2026-1");
+
+        async Task BlockAsync(Invoice invoice, Billing db, CancellationToken token)
+        {
+            started.SetResult();
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            canceled.SetResult();
+            await mayEnd.Task;
+            token.ThrowIfCancellationRequested();
+        }
+    }
+
+    [Fact]
     public async Task Callbacks_share_the_scope_of_their_context_with_OnCommitted()
     {
         List<string> flushed = [];

@@ -12,10 +12,13 @@ internal sealed partial class Numberer(
     IServiceScopeFactory scopes,
     TimeProvider clock,
     ILogger<Numberer> logger
-) : IDisposable
+) : IDisposable, IAsyncDisposable
 {
     /// <summary>Limits the batches of all tenants together, because tenants can share a connection pool.</summary>
     private const int MaxConcurrentBatches = 32;
+
+    /// <summary>Keeps a callback that ignores its cancellation token from blocking the application's exit.</summary>
+    private static readonly TimeSpan DisposalTimeout = TimeSpan.FromSeconds(5);
 
 #pragma warning disable CA2213 // Neither has a timer or a wait handle, and a run can outlive the disposal.
     private readonly CancellationTokenSource _stopping = new();
@@ -120,6 +123,15 @@ internal sealed partial class Numberer(
     }
 
     public void Dispose() => _stopping.Cancel();
+
+    /// <summary>Cancels the rounds and waits for them, so that none uses the database after the application.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(_workers.Values.Select(worker => worker.Completion))
+            .WaitAsync(DisposalTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     [LoggerMessage(LogLevel.Error, "Failed to copy the stored values to the entity with the key {Key}. Reload it.")]
     public partial void LogEntityNotUpdated(Exception error, Guid key);

@@ -27,6 +27,7 @@ internal sealed partial class SequenceWorker(
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Guid, Waiter> _waiters = [];
+    private Task _run = Task.CompletedTask;
     private bool _isRunning;
     private bool _isRoundDue;
     private long _batchTimestamp;
@@ -39,6 +40,18 @@ internal sealed partial class SequenceWorker(
 
     /// <summary>The owner of the next batch, if the previous round has seen that it is another tenant.</summary>
     private string? _nextTenant;
+
+    /// <summary>Completes when the rounds that are due have ended.</summary>
+    public Task Completion
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _run;
+            }
+        }
+    }
 
     /// <summary>Starts numbering committed documents. The result of a document is null if it is unknown.</summary>
     /// <param name="mayBeMissing">Whether the transaction has rolled back to a savepoint.</param>
@@ -82,7 +95,7 @@ internal sealed partial class SequenceWorker(
             // The worker must not inherit the caller's ambient transaction, execution strategy or HTTP request.
             using (ExecutionContext.SuppressFlow())
             {
-                _ = Task.Run(RunAsync, CancellationToken.None);
+                _run = Task.Run(RunAsync, CancellationToken.None);
             }
         }
     }
