@@ -152,7 +152,8 @@ internal static class StateRecordBitFlipper
     {
         var fields = GetAllInstanceFields(record.GetType()).ToArray();
         var field = fields[bit / 64 % fields.Length];
-        field.SetValue(record, FlipBitInValue(field.GetValue(record), bit % 64));
+        var value = field.GetValue(record) ?? (field.FieldType == typeof(string) ? "" : null);
+        field.SetValue(record, FlipBitInValue(value, bit % 64));
         return record;
     }
 
