@@ -55,6 +55,23 @@ public sealed class MemoryHistoryTests
         HistoryKey PickKey() => new((ulong)random.Next(3), (ulong)random.Next(3), (ulong)random.Next(300));
     }
 
+    [Theory]
+    [InlineData(100_000, true)]
+    [InlineData(256 * 1024, false)] // The next tail reuses a block of exactly this size.
+    [InlineData(1_000_000, true)]
+    public void Readers_share_a_large_value_that_no_later_tail_overwrites(int length, bool isShared)
+    {
+        var (tail, key) = (new MemoryHistory(), new HistoryKey(1, 0, 1));
+        tail.Add(HistoryTable.Messages, new HistoryItem(key, 0, new byte[length]));
+        var found = tail.Find(HistoryTable.Messages, key)!.Value.Value;
+        var scanned = tail.Scan(HistoryTable.Messages, key, isDescending: false).Single().Value;
+
+        new MemoryHistory(recycled: tail).Add(HistoryTable.Messages, new HistoryItem(key, 0, new byte[] { 1 }));
+
+        Assert.Equal(isShared, found.Span.Overlaps(scanned.Span));
+        Assert.Equal(new byte[length], found.ToArray());
+    }
+
     [Fact]
     public void Reader_of_a_reused_tail_fails_instead_of_missing_a_key()
     {

@@ -8,7 +8,8 @@ namespace Ordo.StateMachine;
 /// <summary>History in memory. Several threads may read it once no more items are added.</summary>
 /// <remarks>
 /// Values are packed into blocks, so the garbage collector sees no object or reference per item. A later tail can reuse
-/// those blocks. <see cref="Find"/> and <see cref="Scan"/> therefore return copies, which a reader may keep.
+/// those blocks. <see cref="Find"/> and <see cref="Scan"/> therefore return values that a reader may keep. They are
+/// copies, except for a large value with a block of its own.
 /// </remarks>
 public sealed class MemoryHistory : IHistoryReader
 {
@@ -39,7 +40,7 @@ public sealed class MemoryHistory : IHistoryReader
     internal MemoryHistory(MemoryHistory recycled)
     {
         recycled._isRecycled = true;
-        _spareBlocks = new(recycled._blocks.Where(static block => block.Length == MaxBlockBytes));
+        _spareBlocks = new(recycled._blocks.Where(IsReusable));
         _permanentKeys = Reuse(recycled._permanentKeys);
         _expiringKeys = Reuse(recycled._expiringKeys);
         foreach (var (id, records) in recycled._partitions)
@@ -88,7 +89,7 @@ public sealed class MemoryHistory : IHistoryReader
     }
 
     public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
-        FindSlot(table, key) is { } slot ? Copy(ToItem(key, slot)) : null;
+        FindSlot(table, key) is { } slot ? Detach(ToItem(key, slot)) : null;
 
     public ulong FindPresent(HistoryTable table, ReadOnlySpan<HistoryKey> keys)
     {
@@ -108,7 +109,7 @@ public sealed class MemoryHistory : IHistoryReader
     }
 
     public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
-        ScanInPlace(table, start, isDescending).Select(Copy);
+        ScanInPlace(table, start, isDescending).Select(Detach);
 
     /// <inheritdoc/>
     /// <remarks>The values are not copies. The caller must not keep them after the history has been stored.</remarks>
@@ -126,7 +127,19 @@ public sealed class MemoryHistory : IHistoryReader
         return starts.Order().SelectMany(start => ScanInPlace(table, start, isDescending: false));
     }
 
-    private static HistoryItem Copy(HistoryItem item) => item with { Value = item.Value.ToArray() };
+    private static bool IsReusable(byte[] block) => block.Length == MaxBlockBytes;
+
+    /// <summary>Copies a value, unless it fills a block that is never reused.</summary>
+    /// <remarks>A copy of a large message for each of its readers would cause constant full collections.</remarks>
+    private static HistoryItem Detach(HistoryItem item)
+    {
+        var hasOwnBlock =
+            MemoryMarshal.TryGetArray(item.Value, out var segment)
+            && segment.Array is { } block
+            && segment.Count == block.Length
+            && !IsReusable(block);
+        return hasOwnBlock ? item : item with { Value = item.Value.ToArray() };
+    }
 
     private static bool IsKeyTable(HistoryTable table) =>
         table is HistoryTable.PermanentKeys or HistoryTable.ExpiringKeys;
