@@ -31,6 +31,18 @@ public sealed class TreeLimitsTests
 
     public static TheoryData<string> TransactionNames => [.. Transactions.Keys];
 
+    [Fact]
+    public void Long_path_counts_as_more_work_than_data_of_the_same_size()
+    {
+        var withPath = EstimateWork(new SetNodeData("/" + new string('a', 4_000), []));
+        var withData = EstimateWork(new SetNodeData("/", new byte[4_000]));
+
+        Assert.InRange(withPath, 3 * withData, long.MaxValue);
+
+        long EstimateWork(TreeOperation operation) =>
+            new UpdateTreeCommand([operation], AclIdentity.Anyone).EstimateWork(_driver.State);
+    }
+
     [Theory]
     [Tier(TestTier.Integration)]
     [MemberData(nameof(TransactionNames))]

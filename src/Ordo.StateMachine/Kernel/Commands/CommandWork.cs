@@ -25,6 +25,12 @@ public static class CommandWork
     /// <summary>Returns the work of replicating, storing and applying data that a command carries.</summary>
     public static long ForPayload(long bytes) => bytes * 8;
 
+    /// <summary>
+    /// Returns the further work for payload that is text. Unlike other data, text is decoded into strings of twice its
+    /// size, is validated, and can be quoted in an error.
+    /// </summary>
+    public static long ForText(long length) => length * 32;
+
     /// <summary>Returns the work of hashing or copying data that is already in the state.</summary>
     public static long ForStoredData(long bytes) => bytes;
 }

@@ -94,6 +94,10 @@ public sealed record UpdateTreeCommand(
         // Each operation may compare every digest ID with the entries of an ACL.
         var workPerOperation = CommandWork.IndexChange + (CommandWork.Simple * Identity.DigestIds.Count);
         var work = (workPerOperation * Math.Max(1, Operations.Count)) + CommandWork.ForPayload(PayloadSizeBytes);
+        for (var i = 0; i < Operations.Count; i++)
+        {
+            work += CommandWork.ForText(Operations[i].Path.Length);
+        }
 
         if (Operations is [SetNodeAcl])
         {
