@@ -13,11 +13,23 @@ namespace Ordo.Server.FlowControl;
 /// A result is charged to its flow only when the flow picks it up. A flow's next batch therefore runs only after the
 /// flow has picked up the previous one, so that results and the tree versions in them cannot pile up uncounted.
 /// </para>
+/// <para>
+/// Reads of large messages can create garbage faster than a background collection removes it. The runtime would then
+/// pause the member for a full collection. A flow therefore rests after each batch, in proportion to its allocations.
+/// </para>
 /// </remarks>
+/// <param name="heapBytes">The heap size that the member plans for. A flow can allocate half of it per second.</param>
 /// <param name="wakeEventLoop">Makes the event loop run a step. Any thread may call it.</param>
-internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
+internal sealed class ReadScheduler(TimeProvider clock, long heapBytes, Action wakeEventLoop)
 {
+    private const long MinBytesPerSecond = 128L * 1024 * 1024;
+
     private static readonly TimeSpan TimePerStep = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>A timer cannot measure a shorter rest, and ordinary reads must not wait for one.</summary>
+    private static readonly TimeSpan MinRest = TimeSpan.FromMilliseconds(1);
+
+    private readonly double _bytesPerSecond = Math.Max(heapBytes / 2, MinBytesPerSecond);
 
     /// <summary>Guards all fields. The event loop calls the public methods, and flows end their batches.</summary>
     private readonly Lock _lock = new();
@@ -38,6 +50,7 @@ internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
         while (TakeRunnableFlow() is var (flow, reads))
         {
             startedAt ??= clock.GetTimestamp();
+            var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
             var hasTime = true;
             while (hasTime && reads.TryDequeue(out var read))
             {
@@ -45,7 +58,7 @@ internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
                 hasTime = clock.GetElapsedTime(startedAt.Value) < TimePerStep;
             }
 
-            _ = EndBatchAsync(flow);
+            _ = EndBatchAsync(flow, GC.GetAllocatedBytesForCurrentThread() - allocatedBefore);
             if (!hasTime)
             {
                 wakeEventLoop();
@@ -91,8 +104,14 @@ internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
         }
     }
 
-    private async Task EndBatchAsync(Flow flow)
+    private async Task EndBatchAsync(Flow flow, long allocatedBytes)
     {
+        var rest = TimeSpan.FromSeconds(allocatedBytes / _bytesPerSecond);
+        if (rest >= MinRest)
+        {
+            await Task.Delay(rest, clock);
+        }
+
         // The callers of the batch's reads are ahead of this method in the flow's queue.
         await flow.WaitForTurn();
         lock (_lock)

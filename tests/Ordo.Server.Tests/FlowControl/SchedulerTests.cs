@@ -66,7 +66,7 @@ public sealed class SchedulerTests
     public async Task A_step_runs_few_reads_and_a_flow_gets_no_more_until_it_has_picked_them_up()
     {
         var state = new OrdoState();
-        var reads = new ReadScheduler(_clock, wakeEventLoop: () => { });
+        var reads = new ReadScheduler(_clock, heapBytes: long.MaxValue, wakeEventLoop: () => { });
         await _heavy.WaitForTurn();
         for (var i = 0; i < 100; i++)
         {
@@ -85,6 +85,35 @@ public sealed class SchedulerTests
         await _heavy.WaitForTurn();
         reads.RunReads(state, new MemberEffects());
         Assert.Equal(5, _order.Count);
+    }
+
+    [Fact]
+    public async Task Flow_rests_after_reads_that_allocate_much_and_other_flows_do_not()
+    {
+        const int Mib = 1024 * 1024;
+        var state = new OrdoState();
+        var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reads = new ReadScheduler(_clock, heapBytes: 400 * Mib, () => woken.TrySetResult());
+        await RunReadAsync(_heavy, () => GC.KeepAlive(new byte[10 * Mib]));
+
+        // 10 MiB are the allowance of 50 ms.
+        _clock.Advance(TimeSpan.FromMilliseconds(49));
+        await RunReadAsync(_heavy, () => _order.Add("heavy"));
+        await RunReadAsync(_light, () => _order.Add("light"));
+        Assert.Equal(["light"], _order);
+
+        _clock.Advance(TimeSpan.FromMilliseconds(2));
+        await woken.Task.WaitAsync(Eventually.DefaultTimeout);
+        reads.RunReads(state, new MemberEffects());
+        Assert.Equal(["light", "heavy"], _order);
+
+        async Task RunReadAsync(Flow flow, Action read)
+        {
+            await flow.WaitForTurn();
+            reads.BindToCurrentFlow(new Read(read)).OnReadReady(state);
+            reads.RunReads(state, new MemberEffects());
+            await flow.WaitForTurn();
+        }
     }
 
     private async Task RunAsync(Flow flow, string name, int costMs)

@@ -37,15 +37,21 @@ internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, Re
     /// <summary>Authorizes the caller, finds where the read starts, and reads the first page.</summary>
     public async Task<OperationResult<FirstPage>> StartAsync(OperationCall call)
     {
-        var first = await call.ReadAsync(Permission.Read, Topic, Level, ReadFirstPage);
+        var first = await call.ReadAsync(Permission.Read, Topic, Level, ReadUnlessCanceled);
         if (Level == ReadLevel.Local && MayBeAheadOfMember(first.Value?.Page))
         {
             // The cursor looks invalid, but it may come from a member that has applied more of the log than this
             // member. Repeat the read linearizably before rejecting the cursor.
-            first = await call.ReadAsync(Permission.Read, Topic, ReadLevel.Linearizable, ReadFirstPage);
+            first = await call.ReadAsync(Permission.Read, Topic, ReadLevel.Linearizable, ReadUnlessCanceled);
         }
 
         return first;
+
+        // A read can wait long for its turn, and a page that nobody receives would only delay the user's other reads.
+        OperationResult<FirstPage> ReadUnlessCanceled(IStateView state) =>
+            call.Cancellation.IsCancellationRequested
+                ? OperationError.Unavailable("The call was canceled before its messages were read.")
+                : ReadFirstPage(state);
     }
 
     /// <summary>Waits for messages at the cursor. Returns them, or the reason why reading cannot continue.</summary>

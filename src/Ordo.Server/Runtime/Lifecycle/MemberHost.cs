@@ -59,7 +59,11 @@ internal sealed class MemberHost : IAsyncDisposable
         TreeFeed = new TreeFeed(options.EffectiveMemoryBytes);
         LeaseCountdown = new LeaseCountdown(Clock);
         var log = loggerFactory.CreateLogger<MemberHost>();
-        var reads = new ReadScheduler(Clock, () => _gateway!.Post(new EventLoop.WakeUpInput()));
+#pragma warning disable RS0030 // CPU time and garbage are real even if a test has stopped the member's clock.
+        var reads = new ReadScheduler(TimeProvider.System, options.EffectiveMemoryBytes, () =>
+            _gateway!.Post(new EventLoop.WakeUpInput())
+        );
+#pragma warning restore RS0030
         _services = new RuntimeContext(options, directory, Metrics, new WaitingReads(), reads, log)
         {
             OnRoleChanged = LeaseCountdown.RestartAll,
