@@ -103,7 +103,7 @@ public sealed class SchedulerTests
         Assert.Equal(["light"], _order);
 
         _clock.Advance(TimeSpan.FromMilliseconds(2));
-        await woken.Task.WaitAsync(Eventually.DefaultTimeout);
+        await woken.Task.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
         reads.RunReads(state, new MemberEffects());
         Assert.Equal(["light", "heavy"], _order);
 

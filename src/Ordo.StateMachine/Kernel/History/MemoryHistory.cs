@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <remarks>
 /// Values are packed into blocks, so the garbage collector sees no object or reference per item. A later tail can reuse
 /// those blocks. <see cref="Find"/> and <see cref="Scan"/> therefore return values that a reader may keep. They are
-/// copies, except for a large value with a block of its own.
+/// copies, except for a value that fills a block which is never reused.
 /// </remarks>
 public sealed class MemoryHistory : IHistoryReader
 {
