@@ -47,7 +47,7 @@ internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, Re
 
         return first;
 
-        // A read can wait long for its turn, and a page that nobody receives would only delay the user's other reads.
+        // A call can be canceled while its read waits. Reading its page would only delay the user's other reads.
         OperationResult<FirstPage> ReadUnlessCanceled(IStateView state) =>
             call.Cancellation.IsCancellationRequested
                 ? OperationError.Unavailable("The call was canceled before its messages were read.")
