@@ -82,8 +82,13 @@ internal sealed record ExportedVoid(
     DateTimeOffset? IssuedAfter = null
 )
 {
+    /// <summary>Stands for a digit of a date that the register does not know, as in <c>2026/??/4</c>.</summary>
+    public const char UnknownDigit = '?';
+
     public static ExportedVoid From(RegisterEntry entry) =>
         new(entry.Number, entry.VoidReason!, entry.Date is null ? null : entry.CreatedAt);
+
+    public bool HasUnknownDigits() => Number.Contains(UnknownDigit);
 }
 
 /// <summary>The stored form of <see cref="SequenceOptions"/>.</summary>

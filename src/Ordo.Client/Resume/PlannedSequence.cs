@@ -77,6 +77,9 @@ internal sealed class PlannedSequence(string name, SequenceInfo? existing, Seque
     /// <summary>The voids to repeat.</summary>
     public List<ExportedVoid> Voids { get; } = [];
 
+    /// <summary>The rows that contradict an exported void, or null if no row has a number.</summary>
+    public VoidsInUse? VoidsInUse { get; set; }
+
     /// <summary>Those of <see cref="Voids"/> that the register already lists.</summary>
     public HashSet<(string Period, string Series, long Id)> EntriesToVoid { get; } = [];
 

@@ -18,7 +18,7 @@ public sealed record ResumeOptions
     /// <summary>
     /// The voids and last numbers of the old cluster. Each counter continues after them too, and the numbers are voided
     /// again. Without <see cref="All"/>, they apply only to the sequences that the numbers in use name. If the restore
-    /// has exported newer numbers, that export is required.
+    /// has exported newer numbers, that export is required. A sequence fails if a number to void is in use.
     /// </summary>
     public IReadOnlyList<VoidExport> Voids { get; init; } = [];
 

@@ -16,8 +16,6 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
     /// <summary>Bounds the size of a request. A text that is cut to this length is still invalid.</summary>
     private const int MaxSentLength = 201;
 
-    private const char UnknownDigit = '?';
-
     private readonly Dictionary<string, PlannedSequence> _sequences = [];
     private readonly ILookup<string, ExportedSequence> _exported = options
         .Voids.SelectMany(export => export.Sequences)
@@ -110,6 +108,8 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             if (row.Number is not null)
             {
                 sequence.KeepSample(row);
+                sequence.VoidsInUse ??= new VoidsInUse(_exported[row.Sequence].SelectMany(item => item.Voids ?? []));
+                sequence.VoidsInUse.Add(row, row.Number);
                 buffer.Add(row);
             }
 
@@ -191,7 +191,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         var voids = exported.SelectMany(item => item.Voids ?? []).DistinctBy(entry => entry.Number).ToList();
 
         // A void with unknown digits cannot raise a counter. The run fails if no other number has reached it.
-        var completeVoids = voids.Select(entry => entry.Number).Where(number => !number.Contains(UnknownDigit));
+        var completeVoids = voids.Where(entry => !entry.HasUnknownDigits()).Select(entry => entry.Number);
         var numbers = exported.SelectMany(item => item.LastNumbers ?? []).Concat(completeVoids);
         await CheckExportedNumbersAsync(sequence, numbers).ConfigureAwait(false);
         if (
@@ -233,7 +233,21 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             await PlanVoidsAsync(sequence, voids).ConfigureAwait(false);
         }
 
-        foreach (var entry in sequence.Voids.Where(entry => isLevelOne && entry.Number.Contains(UnknownDigit)))
+        // A void cannot be undone, and either file can be the wrong one.
+        foreach (var entry in sequence.Voids)
+        {
+            if (sequence.VoidsInUse?.FindRow(entry) is { } row)
+            {
+                AddError(
+                    sequence,
+                    row,
+                    $"{row.Number} is in use, but the file of voids has {entry.Number}. If a document has that "
+                        + "number, remove it from the file of voids. Otherwise, remove it from the numbers in use."
+                );
+            }
+        }
+
+        foreach (var entry in sequence.Voids.Where(entry => isLevelOne && entry.HasUnknownDigits()))
         {
             sequence.Errors.Add(
                 $"{entry.Number} cannot be voided again, because feature level 1 needs all its digits. Complete it in "

@@ -103,6 +103,32 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
         Assert.Equal("A/2026/10", await NextAsync(client, "A"));
     }
 
+    [Theory]
+    [InlineData("dated", "2026/05/1", "2026/05/1")] // The backup has this number.
+    [InlineData("dated", "2026/05/3", "2026/05/3")]
+    [InlineData("dated", "2026/05/3", "2026/??/3")]
+    [InlineData("later", "2026/05/3", "2026/05/3")] // The backup lacks this sequence.
+    public async Task Number_in_use_is_never_voided(string name, string used, string voided)
+    {
+        var dated = new CreateRegisterCommand("dated", "{yyyy}/{MM}/{id}", new PeriodRule(PeriodKind.Year));
+        var client = await StartAsync(_hosts, [dated, new IssueNumbersCommand("dated", ThisYear)]);
+        var settings = new ExportedSettings(1, 1, TimeSpan.FromHours(1), "{yyyy}/{MM}/{id}", NumberPeriod.Year);
+        var exported = new ExportedSequence(name, settings, Voids: [new(voided, "jam"), new("2026/??/2", "jam")]);
+        var options = All with { Voids = [new VoidExport([exported], ids: [])] };
+        string[] otherRows = ["dated,2026/06/9", $"{name},2026/06/5"];
+
+        var plan = await PlanAsync(client, options, [$"{name},{used}", .. otherRows]);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => plan.ApplyAsync(cancellationToken: Token));
+
+        Assert.Contains($"{used} is in use", Assert.Single(plan.Errors), StringComparison.Ordinal);
+        Assert.Empty(await ListVoidsAsync(client, "dated"));
+        var sequence = await client.GetSequence(name).GetAsync(cancellationToken: Token);
+        Assert.True(sequence is null or { Suspended: true });
+
+        await ResumeAsync(client, options, otherRows);
+        Assert.Equal(2, (await ListVoidsAsync(client, name)).Count);
+    }
+
     [Fact]
     public async Task Periods_that_the_old_cluster_trimmed_after_the_backup_issue_no_numbers()
     {

@@ -34,7 +34,7 @@ internal static class AuditSummary
             "sequence.resume" when Get("deleted") == "true" => "Recorded the last ID of the deleted sequence.",
             "sequence.resume" when Get("suspended") == "true" => "Resumed the sequence after a restore.",
             "sequence.resume" when Get("suspended") is null => "Resumed the sequence, or raised its counters.",
-            "sequence.resume" => "Raised the counters past numbers in use, although the sequence was not suspended.",
+            "sequence.resume" => "Raised the counters past issued numbers, although the sequence was not suspended.",
             "sequence.close" when Get("throughPeriod") is { } last => $"Closed all periods through {last}.",
             "sequence.close" => $"Closed the period {Get("period")}.",
             "sequence.reopen" => $"Reopened the period {Get("period")}.",
@@ -82,7 +82,8 @@ internal static class AuditSummary
             ("permanent", _) => "They can never reopen.",
             ("issued", _) => $"Its count of valid numbers was {value}.",
             ("last", _) => $"Its last number was {value}.",
-            ("used", _) => $"The numbers in use included {value}.",
+            // These numbers can be void, so they are not necessarily in use.
+            ("used", _) => $"The numbers that had been issued included {value}.",
             ("unused", _) => "No number was in use.",
             ("skip", _) => $"No ID was listed as in use, so {value} IDs were skipped.",
             ("closedPeriod", _) => $"The period {value} was already closed.",
