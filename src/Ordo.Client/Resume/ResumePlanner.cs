@@ -238,7 +238,7 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
         {
             if (sequence.VoidsInUse?.FindRow(entry) is { } row)
             {
-                AddError(
+                ListError(
                     sequence,
                     row,
                     $"{row.Number} is in use, but the file of voids has {entry.Number}. If a document has that "
@@ -565,6 +565,11 @@ internal sealed class ResumePlanner(OrdoClient client, ResumeOptions options, Ca
             message += " The sequence is missing, and will not be created with these settings.";
         }
 
+        ListError(sequence, row, message);
+    }
+
+    private void ListError(PlannedSequence sequence, UsedNumber? row, string message)
+    {
         if (Interlocked.Increment(ref _errorCount) <= MaxListedErrors || sequence.Errors.Count == 0)
         {
             sequence.Errors.Add(row?.Line is null ? message : $"{row.Location}: {message}");

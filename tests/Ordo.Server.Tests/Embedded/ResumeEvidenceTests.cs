@@ -121,6 +121,7 @@ public sealed class ResumeEvidenceTests : IAsyncDisposable
         await Assert.ThrowsAsync<OrdoRejectedException>(() => plan.ApplyAsync(cancellationToken: Token));
 
         Assert.Contains($"{used} is in use", Assert.Single(plan.Errors), StringComparison.Ordinal);
+        Assert.DoesNotContain("these settings", plan.Errors[0], StringComparison.Ordinal);
         Assert.Empty(await ListVoidsAsync(client, "dated"));
         var sequence = await client.GetSequence(name).GetAsync(cancellationToken: Token);
         Assert.True(sequence is null or { Suspended: true });
